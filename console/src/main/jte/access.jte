@@ -1,23 +1,23 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.client.admin.Caller
 @import io.taffrail.client.admin.UserDescription
 @import io.taffrail.console.pages.AccessPage.UserRow
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.pages.Paged
-@import io.taffrail.console.web.Parameters
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.pages.ConsoleListPage
+@import io.taffrail.console.web.HttpParameters
 @import io.taffrail.model.access.AccessRule
 @import io.taffrail.model.access.Quota
 @import java.util.List
-@param Frame frame
-@param Parameters query
+@param ConsolePageFrame frame
+@param HttpParameters query
 @param Caller caller
-@param Paged<UserDescription> users
+@param ConsoleListPage<UserDescription> users
 @param List<UserRow> userRows
 @param String usersAbsence
 @param String absence
-@param Paged<AccessRule> rules
-@param Paged<Quota> quotas
+@param ConsoleListPage<AccessRule> rules
+@param ConsoleListPage<Quota> quotas
 @template.part.layout(frame = frame, title = "Access", content = @`
   <div class="title"><h1>Access</h1><div class="actions">@template.part.search(query = query, label = "Search users, rules and quotas")</div></div>
   <section id="caller" class="card" hx-swap-oob="true">

@@ -1,15 +1,15 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.client.admin.BrokerDescription
 @import io.taffrail.client.admin.BrokerSetting
 @import io.taffrail.client.admin.DirectoryDescription
 @import io.taffrail.console.pages.BrokerRow
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.pages.Part
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.pages.PageSection
 @import java.util.List
-@param Frame frame
+@param ConsolePageFrame frame
 @param BrokerRow row
-@param Part<List<BrokerSetting>> settings
+@param PageSection<List<BrokerSetting>> settings
 !{BrokerDescription broker = row.details().get(); String title = "Broker " + row.summary().brokerId();}
 @template.part.layout(frame = frame, title = title, content = @`
   <div id="heading" class="title" hx-swap-oob="true">

@@ -1,27 +1,27 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.client.admin.ClusterDescription
 @import io.taffrail.client.admin.DirectoryDescription
 @import io.taffrail.client.admin.HealthProblem
 @import io.taffrail.client.admin.HealthVerdict
 @import io.taffrail.client.admin.QuorumDescription
 @import io.taffrail.client.admin.QuorumPeer
-@import io.taffrail.console.live.Placement
-@import io.taffrail.console.live.Throughput
+@import io.taffrail.console.live.ConsolePartitionMap
+@import io.taffrail.console.live.TopicThroughput
 @import io.taffrail.console.pages.BrokerRow
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.pages.Paged
-@import io.taffrail.console.pages.Part
-@import io.taffrail.console.web.Parameters
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.pages.ConsoleListPage
+@import io.taffrail.console.pages.PageSection
+@import io.taffrail.console.web.HttpParameters
 @import java.util.List
-@param Frame frame
-@param Parameters query
+@param ConsolePageFrame frame
+@param HttpParameters query
 @param ClusterDescription cluster
-@param Part<HealthVerdict> health
-@param Part<QuorumDescription> quorum
+@param PageSection<HealthVerdict> health
+@param PageSection<QuorumDescription> quorum
 @param List<BrokerRow> brokers
-@param Throughput throughput
-@param Paged<Placement.Topic> map
+@param TopicThroughput throughput
+@param ConsoleListPage<ConsolePartitionMap.Topic> map
 @template.part.layout(frame = frame, title = "Cluster", charts = true, content = @`
   <div class="title"><h1>Cluster</h1><span class="muted">${cluster.clusterId()} · feature level ${cluster.featureLevel()}</span></div>
   <section id="health" hx-swap-oob="true" aria-label="Health">

@@ -1,5 +1,5 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.model.access.Operation
 @import io.taffrail.client.PartitionRef
 @import io.taffrail.client.admin.GroupDescription
@@ -7,15 +7,15 @@
 @import io.taffrail.client.admin.GroupProgress
 @import io.taffrail.client.admin.OpenTransaction
 @import io.taffrail.console.live.LagTrends
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.pages.GroupView
-@import io.taffrail.console.pages.Paged
-@import io.taffrail.console.web.Parameters
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.pages.GroupPageSummary
+@import io.taffrail.console.pages.ConsoleListPage
+@import io.taffrail.console.web.HttpParameters
 @import java.util.List
-@param Frame frame
-@param Parameters query
-@param GroupView view
-@param Paged<GroupProgress> partitions
+@param ConsolePageFrame frame
+@param HttpParameters query
+@param GroupPageSummary view
+@param ConsoleListPage<GroupProgress> partitions
 @param LagTrends trends
 @param List<String> expired = List.of()
 @param List<OpenTransaction> blockers = List.of()

@@ -1,13 +1,13 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
 @import io.taffrail.client.admin.GroupLag
 @import io.taffrail.console.live.LagTrends
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.pages.Paged
-@import io.taffrail.console.web.Parameters
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.pages.ConsoleListPage
+@import io.taffrail.console.web.HttpParameters
 @import java.util.Optional
-@param Frame frame
-@param Parameters query
-@param Paged<GroupLag> groups
+@param ConsolePageFrame frame
+@param HttpParameters query
+@param ConsoleListPage<GroupLag> groups
 @param LagTrends trends
 !{String empty = query.has("q") ? "No group has this text in its name." : "There are no groups yet, or none that you may see.";}
 @template.part.layout(frame = frame, title = "Groups", content = @`

@@ -1,14 +1,14 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.model.access.Operation
 @import io.taffrail.client.admin.QueueDescription
 @import io.taffrail.client.admin.TaskDescription
 @import io.taffrail.client.admin.TaskName
 @import io.taffrail.client.admin.TaskState
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.web.Parameters
-@param Frame frame
-@param Parameters query
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.web.HttpParameters
+@param ConsolePageFrame frame
+@param HttpParameters query
 @param QueueDescription queue
 @param TaskDescription job
 @param String topicId = ""

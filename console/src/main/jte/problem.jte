@@ -1,9 +1,9 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.web.Refusal
-@param Frame frame
-@param Refusal refusal
+@import static io.taffrail.console.pages.ConsoleFormat.*
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.web.ConsoleRequestException
+@param ConsolePageFrame frame
+@param ConsoleRequestException refusal
 !{String title = switch (refusal.status()) { case 401, 403 -> "Not allowed"; case 404 -> "Not found"; case 503 -> "The cluster does not answer"; default -> "That did not work"; };}
 @template.part.layout(frame = frame, title = title, live = false, retry = refusal.status() == 503 && !frame.path().endsWith("/download"), content = @`
   <section class="card narrow">

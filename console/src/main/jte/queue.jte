@@ -1,19 +1,19 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.model.access.Operation
 @import io.taffrail.client.admin.OpenTransaction
 @import java.util.List
 @import io.taffrail.client.admin.QueueDescription
 @import io.taffrail.client.admin.QueueSettings
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.pages.Paged
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.pages.ConsoleListPage
 @import io.taffrail.console.pages.QueueState
 @import io.taffrail.console.values.QueueRate
-@import io.taffrail.console.web.Parameters
-@param Frame frame
-@param Parameters query
+@import io.taffrail.console.web.HttpParameters
+@param ConsolePageFrame frame
+@param HttpParameters query
 @param QueueDescription queue
-@param Paged<QueueDescription.Partition> partitions
+@param ConsoleListPage<QueueDescription.Partition> partitions
 @param List<OpenTransaction> blockers = List.of()
 !{String id = queue.queue(); QueueSettings settings = queue.settings();}
 @template.part.layout(frame = frame, title = id, content = @`

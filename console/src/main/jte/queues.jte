@@ -1,11 +1,11 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
 @import io.taffrail.client.admin.QueueDescription
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.pages.Paged
-@import io.taffrail.console.web.Parameters
-@param Frame frame
-@param Parameters query
-@param Paged<QueueDescription> queues
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.pages.ConsoleListPage
+@import io.taffrail.console.web.HttpParameters
+@param ConsolePageFrame frame
+@param HttpParameters query
+@param ConsoleListPage<QueueDescription> queues
 @template.part.layout(frame = frame, title = "Queues", content = @`
   <div class="title">
     <h1>Queues</h1>

@@ -1,20 +1,20 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.client.ConsumerRecord
 @import io.taffrail.client.admin.QueueDescription
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.pages.Part
-@import io.taffrail.console.records.Payload
-@import io.taffrail.console.values.Decoder
-@import io.taffrail.console.values.Decoders
-@import io.taffrail.console.web.Parameters
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.pages.PageSection
+@import io.taffrail.console.records.PayloadText
+@import io.taffrail.console.values.PayloadDecoder
+@import io.taffrail.console.values.KeyValueDecoders
+@import io.taffrail.console.web.HttpParameters
 @import io.taffrail.model.batch.RecordHeader
 @import java.util.List
-@param Frame frame
-@param Parameters query
+@param ConsolePageFrame frame
+@param HttpParameters query
 @param ConsumerRecord record
-@param Decoders decoders
-@param Part<List<QueueDescription>> queues
+@param KeyValueDecoders decoders
+@param PageSection<List<QueueDescription>> queues
 !{String title = "Partition " + record.partition() + ", offset " + count(record.offset()); int headers = Math.min(100, record.headers().size());}
 @template.part.layout(frame = frame, title = title, live = false, content = @`
   <div class="title"><h1><a class="up" href="./topics">Topics</a><a class="up" href="${link("/records", "topic", record.topic())}">${record.topic()}</a>${title}</h1></div>
@@ -35,10 +35,10 @@
         @endif
       @endfor
     </p>
-    @template.part.payload(label = "Key", payload = Payload.of(record.key(), decoders.key()))
-    @template.part.payload(label = "Value", payload = Payload.of(record.value(), decoders.value()))
+    @template.part.payload(label = "Key", payload = PayloadText.of(record.key(), decoders.key()))
+    @template.part.payload(label = "Value", payload = PayloadText.of(record.value(), decoders.value()))
     @for(RecordHeader header : record.headers().subList(0, headers))
-      @template.part.payload(label = "Header " + name(header.key()), payload = Payload.of(Payload.bytesOf(header), Decoder.AUTO))
+      @template.part.payload(label = "Header " + name(header.key()), payload = PayloadText.of(PayloadText.bytesOf(header), PayloadDecoder.AUTO))
     @endfor
     @if(headers < record.headers().size())<p class="muted">A download has the other ${count(record.headers().size() - headers, "header")}.</p>@endif
   </div></section>

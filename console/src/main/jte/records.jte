@@ -1,12 +1,12 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.client.admin.TopicDescription
-@import io.taffrail.console.pages.Frame
+@import io.taffrail.console.pages.ConsolePageFrame
 @import io.taffrail.console.records.RecordQuery
-@import io.taffrail.console.web.Parameters
+@import io.taffrail.console.web.HttpParameters
 @import java.util.List
-@param Frame frame
-@param Parameters query
+@param ConsolePageFrame frame
+@param HttpParameters query
 @param TopicDescription topic
 @param RecordQuery records
 !{boolean tail = records.from() == RecordQuery.From.LIVE;}

@@ -1,9 +1,9 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.web.Parameters
-@param Frame frame
-@param Parameters query
+@import static io.taffrail.console.pages.ConsoleFormat.*
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.web.HttpParameters
+@param ConsolePageFrame frame
+@param HttpParameters query
 @template.part.layout(frame = frame, title = "Sign in", live = false, content = @`
   <form class="card narrow" method="post" hx-post="${link("/sign-in", "next", query.raw("next"))}" hx-target="find .outcome" hx-sync="this:drop">
     <h1>Sign in</h1>

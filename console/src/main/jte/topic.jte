@@ -1,22 +1,22 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.client.admin.PartitionDescription
 @import io.taffrail.client.admin.ReplicaDescription
 @import io.taffrail.client.admin.TopicDescription
-@import io.taffrail.console.live.Throughput
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.pages.Paged
+@import io.taffrail.console.live.TopicThroughput
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.pages.ConsoleListPage
 @import io.taffrail.console.pages.PartitionRow
 @import io.taffrail.console.pages.ReplicaMark
 @import io.taffrail.console.pages.TierFigures
-@import io.taffrail.console.web.Parameters
+@import io.taffrail.console.web.HttpParameters
 @import java.util.List
 @import java.util.Optional
-@param Frame frame
-@param Parameters query
+@param ConsolePageFrame frame
+@param HttpParameters query
 @param TopicDescription topic
-@param Optional<Throughput.Rates> rates
-@param Paged<PartitionRow> partitions
+@param Optional<TopicThroughput.Rates> rates
+@param ConsoleListPage<PartitionRow> partitions
 !{boolean tiered = topic.tierId().isPresent();}
 @template.part.layout(frame = frame, title = topic.topic(), content = @`
   @template.part.topicHead(frame = frame, topic = topic)

@@ -1,12 +1,12 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.model.access.Operation
 @import io.taffrail.client.admin.ConfigEntry
 @import io.taffrail.client.admin.TopicDescription
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.web.Parameters
-@param Frame frame
-@param Parameters query
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.web.HttpParameters
+@param ConsolePageFrame frame
+@param HttpParameters query
 @param TopicDescription topic
 !{boolean changes = frame.mayOnTopic(Operation.ALTER, topic.topic()) && !topic.internal();}
 @template.part.layout(frame = frame, title = topic.topic(), content = @`

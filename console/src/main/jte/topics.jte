@@ -1,13 +1,13 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.client.admin.TopicStatistics
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.pages.Paged
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.pages.ConsoleListPage
 @import io.taffrail.console.pages.TopicRow
-@import io.taffrail.console.web.Parameters
-@param Frame frame
-@param Parameters query
-@param Paged<TopicRow> topics
+@import io.taffrail.console.web.HttpParameters
+@param ConsolePageFrame frame
+@param HttpParameters query
+@param ConsoleListPage<TopicRow> topics
 @param boolean tiered
 @template.part.layout(frame = frame, title = "Topics", content = @`
   <div class="title">

@@ -1,20 +1,20 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.model.access.Operation
 @import io.taffrail.client.admin.OpenTransaction
 @import io.taffrail.client.admin.TransactionListing
 @import io.taffrail.client.admin.WriterDescription
 @import io.taffrail.client.admin.WriterListing
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.pages.Paged
-@import io.taffrail.console.web.Parameters
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.pages.ConsoleListPage
+@import io.taffrail.console.web.HttpParameters
 @import io.taffrail.model.batch.WriterIds
 @import java.util.Optional
-@param Frame frame
-@param Parameters query
+@param ConsolePageFrame frame
+@param HttpParameters query
 @param String group
 @param TransactionListing listing
-@param Paged<OpenTransaction> transactions
+@param ConsoleListPage<OpenTransaction> transactions
 @param Optional<WriterListing> writers
 !{String title = group.isEmpty() ? "Transactions" : "Transactions of " + name(group);}
 @template.part.layout(frame = frame, title = title, content = @`

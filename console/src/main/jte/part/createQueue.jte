@@ -1,7 +1,7 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import io.taffrail.console.pages.Frame
+@import io.taffrail.console.pages.ConsolePageFrame
 @import io.taffrail.console.pages.QueueForm
-@param Frame frame
+@param ConsolePageFrame frame
 @template.part.dialog(frame = frame, id = "create", title = "Create a queue", action = "./queues/create", submit = "Create", content = @`
   <input type="hidden" name="preview" value="yes">
   <div class="row">

@@ -1,8 +1,8 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
-@import io.taffrail.console.pages.Frame
+@import static io.taffrail.console.pages.ConsoleFormat.*
+@import io.taffrail.console.pages.ConsolePageFrame
 @import java.util.List
-@param Frame frame
+@param ConsolePageFrame frame
 @param List<String> losses
 @param String submit
 @param String value

@@ -1,7 +1,7 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
 @import gg.jte.Content
-@import io.taffrail.console.pages.Frame
-@param Frame frame
+@import io.taffrail.console.pages.ConsolePageFrame
+@param ConsolePageFrame frame
 @param String id
 @param String title
 @param String action

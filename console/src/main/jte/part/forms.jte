@@ -1,15 +1,15 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
-@import io.taffrail.console.values.Decoder
-@import io.taffrail.console.values.Decoders
-@import io.taffrail.console.values.Form
+@import static io.taffrail.console.pages.ConsoleFormat.*
+@import io.taffrail.console.values.PayloadDecoder
+@import io.taffrail.console.values.KeyValueDecoders
+@import io.taffrail.console.values.PayloadFormat
 @import java.util.List
-@param Decoders decoders
+@param KeyValueDecoders decoders
 @for(String part : List.of("key", "value"))
-  !{Decoder decoder = part.equals("key") ? decoders.key() : decoders.value();}
+  !{PayloadDecoder decoder = part.equals("key") ? decoders.key() : decoders.value();}
   <label>${part.equals("key") ? "Key" : "Value"} as<select name="${part}Form">
-    @for(Form form : Form.values())
-      <option value="${word(form)}" selected="${form == decoder.form()}">${form == Form.AUTO ? decoder.type().map(type -> type.name()).orElse("detected") : form == Form.FIELDS ? "protobuf fields" : word(form)}</option>
+    @for(PayloadFormat form : PayloadFormat.values())
+      <option value="${word(form)}" selected="${form == decoder.form()}">${form == PayloadFormat.AUTO ? decoder.type().map(type -> type.name()).orElse("detected") : form == PayloadFormat.FIELDS ? "protobuf fields" : word(form)}</option>
     @endfor
   </select></label>
 @endfor

@@ -1,15 +1,15 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.client.admin.GroupKind
 @import io.taffrail.client.admin.GroupLag
 @import io.taffrail.console.live.LagTrends
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.pages.Paged
-@import io.taffrail.console.web.Parameters
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.pages.ConsoleListPage
+@import io.taffrail.console.web.HttpParameters
 @import java.util.Optional
-@param Frame frame
-@param Parameters query
-@param Paged<GroupLag> groups
+@param ConsolePageFrame frame
+@param HttpParameters query
+@param ConsoleListPage<GroupLag> groups
 @param Optional<LagTrends> trends
 @param String empty
 <section class="card">

@@ -1,8 +1,8 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import gg.jte.Content
-@import io.taffrail.console.pages.Frame
-@param Frame frame
+@import io.taffrail.console.pages.ConsolePageFrame
+@param ConsolePageFrame frame
 @param String title
 @param Content content
 @param boolean live = true

@@ -1,15 +1,15 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
-@import io.taffrail.console.live.Placement
+@import static io.taffrail.console.pages.ConsoleFormat.*
+@import io.taffrail.console.live.ConsolePartitionMap
 @import io.taffrail.console.pages.BrokerRow
 @import io.taffrail.console.pages.ReplicaMark
 @import java.util.List
 @param List<BrokerRow> brokers
-@param List<Placement.Topic> topics
+@param List<ConsolePartitionMap.Topic> topics
 <table id="map" class="map" hx-swap-oob="true">
   <thead><tr><th>Topic</th>@for(BrokerRow broker : brokers)<th>Broker ${broker.summary().brokerId()}</th>@endfor</tr></thead>
   <tbody>
-  @for(Placement.Topic topic : topics)
+  @for(ConsolePartitionMap.Topic topic : topics)
     <tr>
       <th scope="row"><a href="${link("/topic", "topic", topic.name())}">${topic.name()}</a></th>
       @for(BrokerRow broker : brokers)

@@ -1,11 +1,11 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.pages.Paged
-@import io.taffrail.console.web.Parameters
-@param Frame frame
-@param Parameters query
-@param Paged<?> paged
+@import static io.taffrail.console.pages.ConsoleFormat.*
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.pages.ConsoleListPage
+@import io.taffrail.console.web.HttpParameters
+@param ConsolePageFrame frame
+@param HttpParameters query
+@param ConsoleListPage<?> paged
 @param String id = "pager"
 <div id="${id}" class="pager" hx-swap-oob="true">
   @if(paged.items().size() < paged.total())

@@ -1,15 +1,15 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.client.admin.QueueDescription
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.pages.Paged
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.pages.ConsoleListPage
 @import io.taffrail.console.pages.QueueState
 @import io.taffrail.console.values.QueueRate
-@import io.taffrail.console.web.Parameters
+@import io.taffrail.console.web.HttpParameters
 @import java.util.OptionalLong
-@param Frame frame
-@param Parameters query
-@param Paged<QueueDescription> queues
+@param ConsolePageFrame frame
+@param HttpParameters query
+@param ConsoleListPage<QueueDescription> queues
 @param String empty
 <section class="card">
   <div class="scroll"><table id="queues" hx-swap-oob="true">

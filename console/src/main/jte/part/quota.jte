@@ -1,5 +1,5 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.model.access.Quota
 @param Quota quota
 <td class="num">${quota.bytesIn() == 0 ? "no limit" : byteRate((double) quota.bytesIn())}</td>

@@ -1,9 +1,9 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.console.records.RecordRow
-@import io.taffrail.console.web.Parameters
+@import io.taffrail.console.web.HttpParameters
 @import java.util.List
-@param Parameters query
+@param HttpParameters query
 @param List<RecordRow> rows
 @for(RecordRow row : rows)
   <details id="record-${row.partition()}-${row.offset()}" hx-get="${link("/record", "topic", query.raw("topic"), "partition", row.partition(), "offset", row.offset(), "keyForm", query.raw("keyForm"), "valueForm", query.raw("valueForm"))}"

@@ -1,5 +1,5 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
-@import io.taffrail.console.web.Refusal
-@param Refusal refusal
+@import static io.taffrail.console.pages.ConsoleFormat.*
+@import io.taffrail.console.web.ConsoleRequestException
+@param ConsoleRequestException refusal
 <p class="note bad">${name(refusal.getMessage())}</p>

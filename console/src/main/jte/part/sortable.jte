@@ -1,8 +1,8 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import io.taffrail.console.pages.Frame
-@import io.taffrail.console.web.Parameters
-@param Frame frame
-@param Parameters query
+@import io.taffrail.console.pages.ConsolePageFrame
+@import io.taffrail.console.web.HttpParameters
+@param ConsolePageFrame frame
+@param HttpParameters query
 @param String column
 @param String label
 !{boolean byName = column.equals("name"); boolean chosen = query.text("sort").equals(column) || (byName && !query.has("sort"));}

@@ -1,9 +1,9 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import io.taffrail.model.access.Operation
 @import io.taffrail.client.admin.TopicDescription
-@import io.taffrail.console.pages.Frame
-@param Frame frame
+@import io.taffrail.console.pages.ConsolePageFrame
+@param ConsolePageFrame frame
 @param TopicDescription topic
 !{String its = topic.topic(); boolean changes = !frame.readOnly() && !topic.internal();}
 <div class="title">

@@ -1,5 +1,5 @@
 <%-- SPDX-License-Identifier: Apache-2.0 --%>
-@import static io.taffrail.console.pages.Format.*
+@import static io.taffrail.console.pages.ConsoleFormat.*
 @import java.util.OptionalDouble
 @param OptionalDouble growth
 @if(growth.isEmpty())${UNKNOWN}

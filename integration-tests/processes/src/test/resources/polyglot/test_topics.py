@@ -6,7 +6,7 @@ from server import DEADLINE_S
 from server import ServerTest
 
 
-class TopicsTest(ServerTest):
+class GatewayTopicQueriesTest(ServerTest):
     def test_creates_and_describes_a_topic(self):
         name = self.new_topic(partition_count=3, **{"retention.ms": "3600000"})
         response = self.admin.DescribeTopic(

@@ -70,7 +70,7 @@ public final class Main {
             streams.err().println("taffrail: " + garbled.get());
             return ExitCode.USAGE;
         }
-        Failures failures = new Failures(streams.err());
+        CommandFailureHandler failures = new CommandFailureHandler(streams.err());
         CommandLine root = commandLine(streams, environment, args);
         return root
                 // An argument that begins with @ is text, not a file with more arguments.
@@ -114,7 +114,7 @@ public final class Main {
             Streams streams, Map<String, String> environment, String... args) {
         TaffrailCommand taffrail = new TaffrailCommand(environment);
         Map<String, Supplier<Object>> commands =
-                commands(streams, environment, new Connection(taffrail));
+                commands(streams, environment, new CliClientFactory(taffrail));
         CommandLine root = new CommandLine(taffrail);
         int start = indexAfterOptions(root, args);
         Supplier<Object> named = commands.get(wordAt(start, args));
@@ -149,7 +149,7 @@ public final class Main {
 
     /** Returns all commands by name, in the order of the help text. */
     private static Map<String, Supplier<Object>> commands(
-            Streams streams, Map<String, String> environment, Connection connection) {
+            Streams streams, Map<String, String> environment, CliClientFactory connection) {
         String main = Main.class.getName();
         Map<String, Supplier<Object>> commands = new LinkedHashMap<>();
         commands.put("quickstart", () -> new QuickstartCommand(streams, main));

@@ -135,7 +135,7 @@ final class NameCompletion {
                 .parseArgs(clientOptions.toArray(String[]::new));
         try (TaffrailClient client =
                 TaffrailClient.connect(
-                        new Connection(options)
+                        new CliClientFactory(options)
                                 .settings()
                                 .withConnectTimeout(PATIENCE)
                                 .withRequestTimeout(PATIENCE))) {

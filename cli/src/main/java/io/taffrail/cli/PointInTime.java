@@ -53,7 +53,7 @@ public final class PointInTime {
      */
     public static OptionalLong read(String text) {
         if (Quantity.hasUnit(text)) {
-            Duration age = new Units.Age().convert(text);
+            Duration age = new QuantityConverters.Age().convert(text);
             return OptionalLong.of(Math.max(0, System.currentTimeMillis() - age.toMillis()));
         }
         return text.startsWith("@")

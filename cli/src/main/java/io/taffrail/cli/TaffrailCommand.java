@@ -23,7 +23,7 @@ import picocli.CommandLine.Spec;
         name = "taffrail",
         description = "Run and use Taffrail, a distributed log service.",
         mixinStandardHelpOptions = true,
-        versionProvider = Version.class,
+        versionProvider = CliVersionProvider.class,
         usageHelpAutoWidth = true,
         sortOptions = false,
         synopsisSubcommandLabel = "COMMAND",
@@ -42,7 +42,7 @@ final class TaffrailCommand {
     private static final String DEFAULT_ADDRESS = "localhost:9650";
 
     @Option(
-            names = Failures.STACKTRACE,
+            names = CommandFailureHandler.STACKTRACE,
             description = "Print a stack trace if the command fails.",
             scope = ScopeType.INHERIT)
     @SuppressWarnings("UnusedVariable") // Failures reads it from the parse result

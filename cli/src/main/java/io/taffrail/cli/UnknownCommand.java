@@ -35,7 +35,10 @@ record UnknownCommand(CommandLine parent, String word) {
                     Map.entry("sub", "consume"),
                     Map.entry("subscribe", "consume"));
 
-    /** Throws an exception for {@link Failures} if the arguments have an unknown command. */
+    /**
+     * Throws an exception for {@link CommandFailureHandler} if the arguments have an unknown
+     * command.
+     */
     static void refuseIn(ParseResult parsed) {
         List<CommandLine> levels = parsed.asCommandLineList();
         Optional<UnknownCommand> unknown = findUpTo(levels.get(levels.size() - 1));

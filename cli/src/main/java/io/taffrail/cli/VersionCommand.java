@@ -23,10 +23,10 @@ final class VersionCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         if (output.json()) {
-            String number = Version.number();
+            String number = CliVersionProvider.number();
             JsonLines.print(streams.out(), json -> json.writeStringField("version", number));
         } else {
-            streams.out().write((new Version().getVersion()[0] + "\n").getBytes(UTF_8));
+            streams.out().write((new CliVersionProvider().getVersion()[0] + "\n").getBytes(UTF_8));
         }
         return ExitCode.OK;
     }

@@ -19,7 +19,7 @@ class PlainOutputTest {
 
     @Test
     void tableKeepsANameInItsCell() {
-        Table table = new Table("GROUP", "STATE");
+        TextTable table = new TextTable("GROUP", "STATE");
         table.row(NAME, "empty");
 
         assertThat(table.lines().get(1)).isEqualTo(SHOWN + "  empty");

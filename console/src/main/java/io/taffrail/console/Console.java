@@ -4,15 +4,15 @@ package io.taffrail.console;
 import com.google.common.base.Throwables;
 import com.google.common.net.InetAddresses;
 import io.taffrail.client.Credentials;
-import io.taffrail.console.live.Sessions;
-import io.taffrail.console.pages.Routes;
-import io.taffrail.console.pages.Setup;
+import io.taffrail.console.live.ConsoleSessions;
+import io.taffrail.console.pages.ConsolePageSettings;
+import io.taffrail.console.pages.ConsoleRouter;
 import io.taffrail.console.records.RecordExport;
 import io.taffrail.console.web.AnonymousConnections;
+import io.taffrail.console.web.ConsoleAddressing;
+import io.taffrail.console.web.ConsoleHttpHandler;
+import io.taffrail.console.web.ConsoleOriginCheck;
 import io.taffrail.console.web.ConsoleTls;
-import io.taffrail.console.web.Front;
-import io.taffrail.console.web.Guard;
-import io.taffrail.console.web.Site;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -46,8 +46,8 @@ public final class Console implements AutoCloseable {
     private final Server server = new Server(new QueuedThreadPool(THREADS, 4));
     private final ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
     private final ConsoleSettings settings;
-    private final Front front;
-    private final Sessions sessions;
+    private final ConsoleAddressing front;
+    private final ConsoleSessions sessions;
     private final ServerConnector connector;
 
     private Console(
@@ -62,8 +62,8 @@ public final class Console implements AutoCloseable {
                         : settings.front();
         sessions =
                 needsSignIn(settings, address)
-                        ? Sessions.withTokens(settings.client())
-                        : Sessions.shared(settings.client());
+                        ? ConsoleSessions.withTokens(settings.client())
+                        : ConsoleSessions.shared(settings.client());
         HttpConfiguration http = new HttpConfiguration();
         http.setSendServerVersion(false);
         http.setRequestHeaderSize(HEADER_BYTES);
@@ -89,13 +89,13 @@ public final class Console implements AutoCloseable {
         List<String> hosts = new ArrayList<>(settings.front().hosts());
         hosts.add(host());
         server.setHandler(
-                new Site(
-                        new Guard(hosts, tls.isPresent()),
+                new ConsoleHttpHandler(
+                        new ConsoleOriginCheck(hosts, tls.isPresent()),
                         front,
                         anonymous,
-                        new Routes(
+                        new ConsoleRouter(
                                 sessions,
-                                new Setup(
+                                new ConsolePageSettings(
                                         settings.clusterName().isBlank()
                                                 ? settings.client().bootstrap().get(0).toString()
                                                 : settings.clusterName(),

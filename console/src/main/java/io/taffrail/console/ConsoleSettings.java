@@ -3,8 +3,8 @@ package io.taffrail.console;
 
 import io.taffrail.client.ClientSettings;
 import io.taffrail.console.values.TopicTypes;
+import io.taffrail.console.web.ConsoleAddressing;
 import io.taffrail.console.web.ConsoleTls;
-import io.taffrail.console.web.Front;
 import io.taffrail.model.HostPort;
 import java.util.Optional;
 
@@ -22,7 +22,7 @@ import java.util.Optional;
 public record ConsoleSettings(
         ClientSettings client,
         HostPort listen,
-        Front front,
+        ConsoleAddressing front,
         Optional<ConsoleTls.PemFiles> tls,
         boolean shareIdentity,
         boolean readOnly,
@@ -34,7 +34,7 @@ public record ConsoleSettings(
         return new ConsoleSettings(
                 client,
                 new HostPort("127.0.0.1", port),
-                Front.DIRECT,
+                ConsoleAddressing.DIRECT,
                 Optional.empty(),
                 false,
                 false,

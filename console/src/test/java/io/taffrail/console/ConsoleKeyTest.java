@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.taffrail.client.ClientSettings;
 import io.taffrail.client.Credentials;
 import io.taffrail.console.values.TopicTypes;
-import io.taffrail.console.web.Front;
+import io.taffrail.console.web.ConsoleAddressing;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.net.InetAddress;
@@ -44,7 +44,8 @@ final class ConsoleKeyTest {
         silentBroker.close();
     }
 
-    private Console start(Credentials own, Front front, boolean shareIdentity) throws IOException {
+    private Console start(Credentials own, ConsoleAddressing front, boolean shareIdentity)
+            throws IOException {
         return Console.start(
                 new ConsoleSettings(
                         ClientSettings.of("127.0.0.1:" + silentBroker.getLocalPort())
@@ -76,8 +77,8 @@ final class ConsoleKeyTest {
     @ValueSource(booleans = {false, true})
     void aConsoleWithCredentialsServesOnlyThePrintedAddress(boolean shareIdentity)
             throws Exception {
-        try (Console console = start(TOKEN, Front.DIRECT, shareIdentity);
-                Console other = start(TOKEN, Front.DIRECT, shareIdentity)) {
+        try (Console console = start(TOKEN, ConsoleAddressing.DIRECT, shareIdentity);
+                Console other = start(TOKEN, ConsoleAddressing.DIRECT, shareIdentity)) {
             String origin = originOf(console.url());
             String key = URI.create(console.url()).getPath();
             for (String start :
@@ -106,7 +107,7 @@ final class ConsoleKeyTest {
 
     @Test
     void aConsoleWithoutCredentialsNeedsNoKey() throws Exception {
-        try (Console console = start(Credentials.NONE, Front.DIRECT, false)) {
+        try (Console console = start(Credentials.NONE, ConsoleAddressing.DIRECT, false)) {
             assertThat(console.url()).isEqualTo(originOf(console.url()));
             assertThat(send("GET", console.url() + "/absent").statusCode()).isEqualTo(404);
         }
@@ -114,7 +115,8 @@ final class ConsoleKeyTest {
 
     @Test
     void anOperatorsKeyFollowsThePathWhichAProxyMayRemove() throws Exception {
-        Front front = Front.of(List.of("logs.example"), "/logs", List.of()).withKey(KEY);
+        ConsoleAddressing front =
+                ConsoleAddressing.of(List.of("logs.example"), "/logs", List.of()).withKey(KEY);
         try (Console console = start(TOKEN, front, true)) {
             String origin = originOf(console.url());
 

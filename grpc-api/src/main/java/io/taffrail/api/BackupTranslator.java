@@ -13,10 +13,10 @@ import io.taffrail.api.internal.v1.BackupUnfilled;
 import io.taffrail.api.v1.BackupStatus;
 import io.taffrail.api.v1.RecoveryPoint;
 import io.taffrail.model.tier.BackupChange;
+import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.model.tier.BackupPoint;
-import io.taffrail.model.tier.Backups;
-import io.taffrail.model.tier.PointTerms;
-import io.taffrail.model.tier.Unfilled;
+import io.taffrail.model.tier.PendingRestoreRange;
+import io.taffrail.model.tier.RecoveryPointRetentionTerms;
 import java.time.Instant;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -41,7 +41,7 @@ public final class BackupTranslator {
                 TierTranslator.toUuid(proto.getClusterId()), proto.getNumber(), proto.getTimeMs());
     }
 
-    public static BackupTerms toProto(PointTerms terms) {
+    public static BackupTerms toProto(RecoveryPointRetentionTerms terms) {
         return BackupTerms.newBuilder()
                 .setRetentionMs(terms.retentionMs())
                 .setRunMs(terms.runMs())
@@ -49,8 +49,9 @@ public final class BackupTranslator {
                 .build();
     }
 
-    public static PointTerms toModel(BackupTerms proto) {
-        return new PointTerms(proto.getRetentionMs(), proto.getRunMs(), proto.getRequested());
+    public static RecoveryPointRetentionTerms toModel(BackupTerms proto) {
+        return new RecoveryPointRetentionTerms(
+                proto.getRetentionMs(), proto.getRunMs(), proto.getRequested());
     }
 
     /** Returns a point as clients see it. */
@@ -67,7 +68,7 @@ public final class BackupTranslator {
     }
 
     /** Returns the state for clients, or empty if there is nothing to say. */
-    public static Optional<BackupStatus> describe(Backups backups) {
+    public static Optional<BackupStatus> describe(BackupMetadata backups) {
         BackupStatus.Builder status =
                 BackupStatus.newBuilder().setRestoringPartitionCount(backups.unfilledCount());
         backups.newest().map(BackupTranslator::describe).ifPresent(status::setNewest);
@@ -173,7 +174,7 @@ public final class BackupTranslator {
                 proto.getPartition(),
                 proto.hasSource()
                         ? Optional.of(
-                                new Unfilled(
+                                new PendingRestoreRange(
                                         toModel(proto.getSource()),
                                         proto.getStartOffset(),
                                         proto.getEndOffset(),

@@ -44,7 +44,7 @@ public final class ProduceFrame {
     public int bytes() {
         int bytes = head.length + (batch == null ? 0 : batch.records().remaining());
         for (ProduceFrame part : parts) {
-            bytes += Parts.bytesAsPart(part.bytes());
+            bytes += MessageParts.bytesAsPart(part.bytes());
         }
         return bytes;
     }
@@ -55,12 +55,12 @@ public final class ProduceFrame {
             batch.writeRecords(target);
         }
         for (ProduceFrame part : parts) {
-            Parts.writePrefix(part.bytes(), target);
+            MessageParts.writePrefix(part.bytes(), target);
             part.writeTo(target);
         }
     }
 
-    /** Encodes a request that consists of these {@link Parts}. */
+    /** Encodes a request that consists of these {@link MessageParts}. */
     public static ProduceFrame ofParts(List<ProduceFrame> parts) {
         return new ProduceFrame(new byte[0], null, parts);
     }

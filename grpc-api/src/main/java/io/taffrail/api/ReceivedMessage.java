@@ -173,10 +173,10 @@ public final class ReceivedMessage {
         }
     }
 
-    /** Returns whether the message begins with one of its {@link Parts}. */
+    /** Returns whether the message begins with one of its {@link MessageParts}. */
     public boolean hasParts() {
         try {
-            return new WireFields(bytes).nextTag() == Parts.TAG;
+            return new WireFields(bytes).nextTag() == MessageParts.TAG;
         } catch (IOException e) {
             return false; // its parser reports that
         }
@@ -201,7 +201,7 @@ public final class ReceivedMessage {
         try {
             WireFields fields = new WireFields(bytes);
             for (int tag = fields.nextTag(); tag != 0; tag = fields.nextTag()) {
-                if (tag != Parts.TAG) {
+                if (tag != MessageParts.TAG) {
                     throw new IOException("a message with parts has another field");
                 }
                 int partBytes = fields.skipValue(tag);

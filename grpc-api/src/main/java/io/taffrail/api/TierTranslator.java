@@ -13,13 +13,13 @@ import io.taffrail.api.internal.v1.TierStateChange;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.tier.FormerTier;
+import io.taffrail.model.tier.ManifestPointer;
 import io.taffrail.model.tier.ObjectName;
 import io.taffrail.model.tier.TierChange;
 import io.taffrail.model.tier.TierCommit;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TierState;
 import io.taffrail.model.tier.TopicTier;
-import io.taffrail.model.tier.Uploaded;
 import java.util.Optional;
 import java.util.UUID;
 
@@ -91,7 +91,7 @@ public final class TierTranslator {
                 toTierId(proto.getTierId()), proto.getPartitionCount(), proto.getTakenOver());
     }
 
-    public static TierPointer toProto(Uploaded uploaded) {
+    public static TierPointer toProto(ManifestPointer uploaded) {
         return TierPointer.newBuilder()
                 .setManifest(toProto(uploaded.manifest()))
                 .setCrc32C(uploaded.crc32c())
@@ -105,9 +105,9 @@ public final class TierTranslator {
                 .build();
     }
 
-    public static Uploaded toModel(TierPointer proto) {
+    public static ManifestPointer toModel(TierPointer proto) {
         TierEnd end = proto.getEnd();
-        return new Uploaded(
+        return new ManifestPointer(
                 toModel(proto.getManifest()),
                 proto.getCrc32C(),
                 end.getOffset(),

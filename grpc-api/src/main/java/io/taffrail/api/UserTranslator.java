@@ -7,11 +7,11 @@ import io.taffrail.api.v1.ScramMechanism;
 import io.taffrail.api.v1.ScramVerifier;
 import io.taffrail.api.v1.UserDescription;
 import io.taffrail.api.v1.UserMechanism;
-import io.taffrail.model.access.Mechanism;
-import io.taffrail.model.access.Salt;
+import io.taffrail.model.access.ScramPasswordVerifier;
+import io.taffrail.model.access.ScramSalt;
+import io.taffrail.model.access.ScramVariant;
 import io.taffrail.model.access.User;
 import io.taffrail.model.access.UserChange;
-import io.taffrail.model.access.Verifier;
 import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
@@ -57,15 +57,15 @@ public final class UserTranslator {
                 toModel(proto.getOldVerifiersList()));
     }
 
-    private static List<ScramVerifier> toProto(List<Verifier> verifiers) {
+    private static List<ScramVerifier> toProto(List<ScramPasswordVerifier> verifiers) {
         return verifiers.stream().map(UserTranslator::toProto).toList();
     }
 
-    private static List<Verifier> toModel(List<ScramVerifier> verifiers) {
+    private static List<ScramPasswordVerifier> toModel(List<ScramVerifier> verifiers) {
         return verifiers.stream().map(UserTranslator::toModel).toList();
     }
 
-    private static ScramVerifier toProto(Verifier verifier) {
+    private static ScramVerifier toProto(ScramPasswordVerifier verifier) {
         return ScramVerifier.newBuilder()
                 .setMechanism(toProto(verifier.mechanism()))
                 .setIterations(verifier.iterations())
@@ -77,11 +77,11 @@ public final class UserTranslator {
     }
 
     private static ByteString bytes(String base64) {
-        return ByteString.copyFrom(Verifier.bytes(base64));
+        return ByteString.copyFrom(ScramPasswordVerifier.bytes(base64));
     }
 
-    private static Verifier toModel(ScramVerifier proto) {
-        return Verifier.of(
+    private static ScramPasswordVerifier toModel(ScramVerifier proto) {
+        return ScramPasswordVerifier.of(
                         toModel(proto.getMechanism()),
                         proto.getIterations(),
                         proto.getSalt().toByteArray(),
@@ -96,7 +96,7 @@ public final class UserTranslator {
                 UserDescription.newBuilder()
                         .setName(user.name())
                         .setHasOldPassword(!user.oldVerifiers().isEmpty());
-        for (Verifier verifier : user.verifiers()) {
+        for (ScramPasswordVerifier verifier : user.verifiers()) {
             UserMechanism.Builder mechanism =
                     proto.addMechanismsBuilder()
                             .setMechanism(toProto(verifier.mechanism()))
@@ -109,14 +109,15 @@ public final class UserTranslator {
     }
 
     /** Returns the salts that a listing has for a user. */
-    public static Map<Mechanism, Salt> saltsOf(UserDescription user) {
-        Map<Mechanism, Salt> salts = new EnumMap<>(Mechanism.class);
+    public static Map<ScramVariant, ScramSalt> saltsOf(UserDescription user) {
+        Map<ScramVariant, ScramSalt> salts = new EnumMap<>(ScramVariant.class);
         for (UserMechanism each : user.getMechanismsList()) {
             if (each.hasSalt()) {
                 salts.put(
                         toModel(each.getMechanism()),
-                        new Salt(
-                                Verifier.text(each.getSalt().toByteArray()), each.getIterations()));
+                        new ScramSalt(
+                                ScramPasswordVerifier.text(each.getSalt().toByteArray()),
+                                each.getIterations()));
             }
         }
         return salts;
@@ -140,20 +141,20 @@ public final class UserTranslator {
         return shown.build();
     }
 
-    public static ScramMechanism toProto(Mechanism mechanism) {
+    public static ScramMechanism toProto(ScramVariant mechanism) {
         return switch (mechanism) {
             case SCRAM_SHA_256 -> ScramMechanism.SCRAM_MECHANISM_SHA_256;
             case SCRAM_SHA_512 -> ScramMechanism.SCRAM_MECHANISM_SHA_512;
         };
     }
 
-    public static Mechanism toModel(ScramMechanism proto) {
+    public static ScramVariant toModel(ScramMechanism proto) {
         return switch (proto) {
-            case SCRAM_MECHANISM_SHA_256 -> Mechanism.SCRAM_SHA_256;
-            case SCRAM_MECHANISM_SHA_512 -> Mechanism.SCRAM_SHA_512;
+            case SCRAM_MECHANISM_SHA_256 -> ScramVariant.SCRAM_SHA_256;
+            case SCRAM_MECHANISM_SHA_512 -> ScramVariant.SCRAM_SHA_512;
             case SCRAM_MECHANISM_UNSPECIFIED, UNRECOGNIZED ->
                     throw new IllegalArgumentException(
-                            "the mechanism must be one of " + List.of(Mechanism.values()));
+                            "the mechanism must be one of " + List.of(ScramVariant.values()));
         };
     }
 }

@@ -66,7 +66,7 @@ class ContractTest {
     void partsHaveOneNumberAndTheTypeOfTheirMessage(Descriptor message) {
         FieldDescriptor parts = message.findFieldByName("parts");
         if (parts != null) {
-            assertThat(parts.getNumber()).isEqualTo(Parts.FIELD_NUMBER);
+            assertThat(parts.getNumber()).isEqualTo(MessageParts.FIELD_NUMBER);
             assertThat(parts.getMessageType()).isEqualTo(message);
         }
     }

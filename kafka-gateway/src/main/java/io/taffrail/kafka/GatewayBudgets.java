@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka;
 
-import io.taffrail.kafka.memory.Memory;
+import io.taffrail.kafka.memory.GatewayMemoryPlan;
 import io.taffrail.model.BudgetWarning;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,7 +22,7 @@ final class GatewayBudgets {
     private final List<Watched> budgets;
 
     /** Creates the budgets. Each supplier returns the used part, without blocking. */
-    GatewayBudgets(Memory memory, DoubleSupplier connections, DoubleSupplier members) {
+    GatewayBudgets(GatewayMemoryPlan memory, DoubleSupplier connections, DoubleSupplier members) {
         budgets =
                 List.of(
                         watched(

@@ -3,7 +3,7 @@ package io.taffrail.kafka;
 
 import io.netty.handler.ssl.SslContext;
 import io.taffrail.api.transport.CurrentSslContext;
-import io.taffrail.api.transport.Reloading;
+import io.taffrail.api.transport.ReloadableFileValue;
 import io.taffrail.api.transport.SecretFile;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.api.transport.TlsIdentity;
@@ -23,14 +23,14 @@ import org.slf4j.LoggerFactory;
 final class GatewayFiles {
     private static final Logger LOG = LoggerFactory.getLogger(GatewayFiles.class);
 
-    private final Optional<Reloading<SslContext>> listener;
-    private final Optional<Reloading<SslContext>> cluster;
-    private final Optional<Reloading<String>> token;
+    private final Optional<ReloadableFileValue<SslContext>> listener;
+    private final Optional<ReloadableFileValue<SslContext>> cluster;
+    private final Optional<ReloadableFileValue<String>> token;
 
     private GatewayFiles(
-            Optional<Reloading<SslContext>> listener,
-            Optional<Reloading<SslContext>> cluster,
-            Optional<Reloading<String>> token) {
+            Optional<ReloadableFileValue<SslContext>> listener,
+            Optional<ReloadableFileValue<SslContext>> cluster,
+            Optional<ReloadableFileValue<String>> token) {
         this.listener = listener;
         this.cluster = cluster;
         this.token = token;
@@ -50,18 +50,18 @@ final class GatewayFiles {
                 settings.tls().isEmpty()
                         ? Optional.empty()
                         : Optional.of(
-                                Reloading.load(
+                                ReloadableFileValue.load(
                                         pathsOf(settings.tls().get()),
                                         () -> server(settings.tls().get()))),
                 files.equals(GatewaySettings.ClusterFiles.NONE)
                         ? Optional.empty()
                         : Optional.of(
-                                Reloading.load(
+                                ReloadableFileValue.load(
                                         clusterPaths, () -> client(identity, files.tlsCa()))),
                 tokenFile.isEmpty()
                         ? Optional.empty()
                         : Optional.of(
-                                Reloading.load(
+                                ReloadableFileValue.load(
                                         List.of(tokenFile.get()),
                                         () -> SecretFile.bearer(tokenFile.get()))));
     }
@@ -94,11 +94,11 @@ final class GatewayFiles {
 
     /** Returns the value of the gateway's own Authorization header. */
     Optional<String> authorization() {
-        return token.map(Reloading::get);
+        return token.map(ReloadableFileValue::get);
     }
 
     void refresh() {
-        Stream.<Optional<? extends Reloading<?>>>of(listener, cluster, token)
+        Stream.<Optional<? extends ReloadableFileValue<?>>>of(listener, cluster, token)
                 .flatMap(Optional::stream)
                 .forEach(files -> {
                     try {

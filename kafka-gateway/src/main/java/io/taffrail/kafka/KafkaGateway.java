@@ -11,25 +11,25 @@ import io.netty.channel.nio.NioIoHandler;
 import io.netty.util.concurrent.DefaultThreadFactory;
 import io.taffrail.api.transport.CurrentSslContext;
 import io.taffrail.api.transport.KafkaTls;
-import io.taffrail.kafka.cluster.Brokers;
-import io.taffrail.kafka.cluster.ProducerIds;
-import io.taffrail.kafka.coordinator.Coordinator;
-import io.taffrail.kafka.coordinator.Gateways;
-import io.taffrail.kafka.coordinator.Nodes;
-import io.taffrail.kafka.coordinator.Peers;
-import io.taffrail.kafka.coordinator.Topology;
-import io.taffrail.kafka.memory.Memory;
+import io.taffrail.kafka.cluster.GatewayBrokerChannels;
+import io.taffrail.kafka.cluster.GatewayProducerIdPool;
+import io.taffrail.kafka.coordinator.EmbeddedGatewayPeers;
+import io.taffrail.kafka.coordinator.GatewayPeers;
+import io.taffrail.kafka.coordinator.KafkaBrokerTopology;
+import io.taffrail.kafka.coordinator.KafkaGroupCoordinator;
+import io.taffrail.kafka.coordinator.StandaloneGatewayPeers;
+import io.taffrail.kafka.memory.GatewayMemoryPlan;
 import io.taffrail.kafka.protocol.SupportedKafkaApis;
-import io.taffrail.kafka.protocol.groups.GroupReports;
+import io.taffrail.kafka.protocol.groups.KafkaGroupTranslator;
+import io.taffrail.kafka.protocol.session.AcksZeroProducers;
+import io.taffrail.kafka.protocol.session.GatewayServices;
+import io.taffrail.kafka.protocol.session.KafkaSession;
 import io.taffrail.kafka.protocol.session.RequestMetrics;
-import io.taffrail.kafka.protocol.session.Services;
-import io.taffrail.kafka.protocol.session.Session;
 import io.taffrail.kafka.protocol.session.SignedInUsers;
-import io.taffrail.kafka.protocol.session.SilentProducers;
 import io.taffrail.kafka.protocol.session.UnreadableBatches;
-import io.taffrail.kafka.server.Entrance;
 import io.taffrail.kafka.server.FailedSignIns;
-import io.taffrail.kafka.server.Listener;
+import io.taffrail.kafka.server.KafkaListenerSecurity;
+import io.taffrail.kafka.server.KafkaSocketServer;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.config.KafkaListener;
@@ -59,11 +59,11 @@ public final class KafkaGateway implements AutoCloseable {
     private static final int FILE_CHECK_S = 10;
     private static final int HAND_OVER_S = 5;
 
-    private final Memory memory;
+    private final GatewayMemoryPlan memory;
     private final EventLoopGroup threads;
     private final FailedSignIns failedSignIns = new FailedSignIns(Clock.SYSTEM);
-    private final Listener listener;
-    private final SilentProducers silentProducers = new SilentProducers();
+    private final KafkaSocketServer listener;
+    private final AcksZeroProducers silentProducers = new AcksZeroProducers();
     private final UnreadableBatches unreadable = new UnreadableBatches();
     private final ScheduledExecutorService groupThread =
             Executors.newSingleThreadScheduledExecutor(
@@ -73,18 +73,18 @@ public final class KafkaGateway implements AutoCloseable {
     private final CountDownLatch closed = new CountDownLatch(1);
 
     // Set before the first client is accepted
-    private volatile Peers peers; // of the first listener
-    private volatile Services services;
+    private volatile GatewayPeers peers; // of the first listener
+    private volatile GatewayServices services;
     private volatile GatewayBudgets budgets;
 
     /** Way to the cluster, and to the identities of clients. */
     private record Upstream(
-            Optional<Brokers> brokers,
+            Optional<GatewayBrokerChannels> brokers,
             Function<Channel, io.grpc.Channel> channels,
             Supplier<Optional<String>> authorization,
-            Optional<KafkaTls.Judge> certificates) {}
+            Optional<KafkaTls.ClientCertificateVerifier> certificates) {}
 
-    private KafkaGateway(Memory memory, int maxSockets) {
+    private KafkaGateway(GatewayMemoryPlan memory, int maxSockets) {
         this.memory = memory;
         threads =
                 new MultiThreadIoEventLoopGroup(
@@ -92,7 +92,7 @@ public final class KafkaGateway implements AutoCloseable {
                         new DefaultThreadFactory("kafka", true),
                         NioIoHandler.newFactory());
         listener =
-                new Listener(
+                new KafkaSocketServer(
                         memory,
                         Math.min(maxSockets, memory.maxConnections()),
                         failedSignIns,
@@ -116,17 +116,18 @@ public final class KafkaGateway implements AutoCloseable {
         GatewayFiles files = GatewayFiles.load(settings);
         GatewayTls tls = files.contexts();
         KafkaGateway gateway =
-                new KafkaGateway(new Memory(Runtime.getRuntime().maxMemory()), Integer.MAX_VALUE);
-        Entrance entrance =
-                new Entrance(
+                new KafkaGateway(
+                        new GatewayMemoryPlan(Runtime.getRuntime().maxMemory()), Integer.MAX_VALUE);
+        KafkaListenerSecurity entrance =
+                new KafkaListenerSecurity(
                         Set.of(tls.listener().isPresent() ? Protocol.SASL_SSL : Protocol.PLAINTEXT),
                         tls.listener());
-        Brokers brokers;
+        GatewayBrokerChannels brokers;
         try {
             gateway.peers =
                     gateways(settings, gateway.bind(address, entrance, () -> gateway.peers));
             brokers =
-                    new Brokers(
+                    new GatewayBrokerChannels(
                             settings.bootstrap(),
                             tls.cluster(),
                             gateway.memory.maxRequestBytes(),
@@ -150,16 +151,16 @@ public final class KafkaGateway implements AutoCloseable {
     }
 
     /** Starts the gateway of a node, which has no identity of its own. */
-    public static KafkaGateway start(NodeSettings settings, MeterRegistry registry)
+    public static KafkaGateway start(EmbeddedGatewaySettings settings, MeterRegistry registry)
             throws IOException {
         KafkaGateway gateway =
                 new KafkaGateway(
-                        new Memory(settings.heapBytes(), settings.processBytes()),
+                        new GatewayMemoryPlan(settings.heapBytes(), settings.processBytes()),
                         settings.maxSockets());
         gateway.peers = nodes(settings, settings.listeners().get(0));
         try {
             for (KafkaListener each : settings.listeners()) {
-                Nodes nodes = nodes(settings, each);
+                EmbeddedGatewayPeers nodes = nodes(settings, each);
                 var _ =
                         gateway.bind(
                                 new InetSocketAddress(each.listen().host(), each.listen().port()),
@@ -189,15 +190,16 @@ public final class KafkaGateway implements AutoCloseable {
         return gateway;
     }
 
-    private static Nodes nodes(NodeSettings settings, KafkaListener listener) {
-        return new Nodes(
-                new Topology.Node(settings.brokerId(), listener.advertised(), null),
+    private static EmbeddedGatewayPeers nodes(
+            EmbeddedGatewaySettings settings, KafkaListener listener) {
+        return new EmbeddedGatewayPeers(
+                new KafkaBrokerTopology.Node(settings.brokerId(), listener.advertised(), null),
                 listener.name());
     }
 
-    private static Entrance entrance(KafkaListener listener, Optional<KafkaTls> tls) {
+    private static KafkaListenerSecurity entrance(KafkaListener listener, Optional<KafkaTls> tls) {
         Set<Protocol> protocols = listener.protocols();
-        return new Entrance(
+        return new KafkaListenerSecurity(
                 protocols,
                 protocols.stream().anyMatch(Protocol::hasTls)
                         ? Optional.of(
@@ -209,17 +211,18 @@ public final class KafkaGateway implements AutoCloseable {
     }
 
     /** Takes an address without serving it, and returns its port. */
-    private int bind(InetSocketAddress address, Entrance entrance, Supplier<Peers> shown)
+    private int bind(
+            InetSocketAddress address, KafkaListenerSecurity entrance, Supplier<GatewayPeers> shown)
             throws IOException {
         return listener.bind(
                 address,
                 entrance,
-                channel -> new Session(services, entrance, shown.get(), channel));
+                channel -> new KafkaSession(services, entrance, shown.get(), channel));
     }
 
-    private static Gateways gateways(GatewaySettings settings, int port) {
+    private static StandaloneGatewayPeers gateways(GatewaySettings settings, int port) {
         HostPort own = settings.advertised().orElse(settings.listen().withPort(port));
-        return new Gateways(
+        return new StandaloneGatewayPeers(
                 settings.gateways().isEmpty() ? List.of(own) : settings.gateways(), own);
     }
 
@@ -256,15 +259,15 @@ public final class KafkaGateway implements AutoCloseable {
             boolean createsTopics,
             BooleanSupplier isReady,
             MeterRegistry registry) {
-        Coordinator coordinator =
-                new Coordinator(
+        KafkaGroupCoordinator coordinator =
+                new KafkaGroupCoordinator(
                         address().toString(),
                         memory.groupBytes(),
-                        GroupReports::report,
+                        KafkaGroupTranslator::report,
                         groupThread);
         SignedInUsers users = new SignedInUsers();
         services =
-                new Services(
+                new GatewayServices(
                         SupportedKafkaApis.ALL,
                         upstream.brokers,
                         upstream.channels,
@@ -273,13 +276,13 @@ public final class KafkaGateway implements AutoCloseable {
                         users,
                         failedSignIns,
                         coordinator,
-                        new ProducerIds(),
+                        new GatewayProducerIdPool(),
                         silentProducers,
                         unreadable,
                         new RequestMetrics(registry, SupportedKafkaApis.ALL),
                         memory,
                         createsTopics);
-        if (peers instanceof Gateways gateways) {
+        if (peers instanceof StandaloneGatewayPeers gateways) {
             upkeep.setCorePoolSize(1 + gateways.others().size()); // probes block
             gateways.others().forEach(other -> every(1, () -> gateways.probe(other)));
         }
@@ -293,7 +296,7 @@ public final class KafkaGateway implements AutoCloseable {
         listener.accept(isReady);
     }
 
-    private void registerGauges(MeterRegistry registry, Coordinator coordinator) {
+    private void registerGauges(MeterRegistry registry, KafkaGroupCoordinator coordinator) {
         Gauge.builder(
                         "taffrail.kafka.unreadable.partitions",
                         () -> unreadable.count(System.nanoTime()))
@@ -365,13 +368,13 @@ public final class KafkaGateway implements AutoCloseable {
             return;
         }
         listener.stopAccepting();
-        if (peers instanceof Gateways gateways && gateways.leave()) {
+        if (peers instanceof StandaloneGatewayPeers gateways && gateways.leave()) {
             awaitSilentProducers();
         }
         handOverGroups();
         listener.close();
         upkeep.shutdownNow();
-        services.brokers().ifPresent(Brokers::close);
+        services.brokers().ifPresent(GatewayBrokerChannels::close);
         stop(threads);
         groupThread.shutdownNow();
         closed.countDown();

@@ -3,8 +3,8 @@ package io.taffrail.kafka;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.kafka.memory.Budget;
-import io.taffrail.kafka.memory.Memory;
+import io.taffrail.kafka.memory.GatewayByteBudget;
+import io.taffrail.kafka.memory.GatewayMemoryPlan;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -13,7 +13,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class GatewayBudgetsTest {
-    private final Memory memory = new Memory(256 << 20);
+    private final GatewayMemoryPlan memory = new GatewayMemoryPlan(256 << 20);
     private double connections;
     private double members;
     private final GatewayBudgets budgets =
@@ -40,7 +40,8 @@ class GatewayBudgetsTest {
     void everyBudgetWarnsAndIsInTheManual() throws IOException {
         String page = Files.readString(Path.of("..", "docs/reference/limits.md"));
         members = 1;
-        for (Budget budget : List.of(memory.requests(), memory.messages(), memory.fetched())) {
+        for (GatewayByteBudget budget :
+                List.of(memory.requests(), memory.messages(), memory.fetched())) {
             assertThat(budget.tryTake(budget.limitBytes())).isTrue();
         }
 

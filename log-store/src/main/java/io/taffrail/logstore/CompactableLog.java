@@ -21,7 +21,7 @@ final class CompactableLog {
     private final LogChanges changes;
     private final LogSegments segments;
     private final LogWriter writer;
-    private final LogClaims claims;
+    private final DurableLogState claims;
     private final LeaderEpochs epochs;
     private final GroupCommit groupCommit;
 
@@ -31,7 +31,7 @@ final class CompactableLog {
             LogChanges changes,
             LogSegments segments,
             LogWriter writer,
-            LogClaims claims,
+            DurableLogState claims,
             LeaderEpochs epochs,
             GroupCommit groupCommit) {
         this.log = log;

@@ -6,13 +6,13 @@ import io.taffrail.logstore.compaction.RewritePlan;
 import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
-import io.taffrail.logstore.segment.Room;
+import io.taffrail.logstore.segment.BackgroundDiskBudget;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
-import io.taffrail.logstore.segment.SegmentDraft;
+import io.taffrail.logstore.segment.SegmentIndexBuilder;
+import io.taffrail.model.batch.CompactionRecordFilter;
 import io.taffrail.model.batch.EntryRewriter;
 import io.taffrail.model.batch.RecordBatchLayout;
-import io.taffrail.model.batch.RecordFilter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -34,12 +34,12 @@ final class CompactedCopy {
     private static final int FORCE_BYTES = 32 << 20;
 
     private final SegmentContext context;
-    private final Room room;
+    private final BackgroundDiskBudget room;
     private final List<Segment> originals;
     private final long baseOffset;
     private final long keptBytes;
     private final Path path;
-    private final SegmentDraft draft;
+    private final SegmentIndexBuilder draft;
     private final EntryRewriter rewriter;
     private final ByteBuffer unwritten;
     private long bytesWritten;
@@ -60,7 +60,7 @@ final class CompactedCopy {
         this.baseOffset = baseOffset;
         this.keptBytes = keptBytes;
         this.path = CompactionSwap.newFile(context, baseOffset);
-        this.draft = new SegmentDraft(context, baseOffset);
+        this.draft = new SegmentIndexBuilder(context, baseOffset);
         this.rewriter =
                 new EntryRewriter(
                         context.partition().topicId(),
@@ -84,7 +84,7 @@ final class CompactedCopy {
         try (LogFile file = context.files().open(path, OpenMode.CREATE)) {
             file.truncate(0);
             for (Segment segment : originals) {
-                RecordFilter latest = filter.latestIn(segment);
+                CompactionRecordFilter latest = filter.latestIn(segment);
                 reader.forEachEntry(
                         segment,
                         (entry, at) -> {
@@ -127,7 +127,7 @@ final class CompactedCopy {
         return new CompactionSwap(context, List.of(baseOffset, original.baseOffset()), draft);
     }
 
-    private ByteBuffer rewrite(ByteBuffer entry, int at, RecordFilter records) {
+    private ByteBuffer rewrite(ByteBuffer entry, int at, CompactionRecordFilter records) {
         return rewriter.rewrite(entry, at, records, /* keepEmpty= */ true).orElseThrow().slice();
     }
 

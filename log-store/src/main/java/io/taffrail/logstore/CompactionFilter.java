@@ -4,10 +4,10 @@ package io.taffrail.logstore;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.transaction.AbortedRanges;
 import io.taffrail.logstore.transaction.TransactionId;
-import io.taffrail.model.batch.Markers;
+import io.taffrail.model.batch.CompactionRecordFilter;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
-import io.taffrail.model.batch.RecordFilter;
+import io.taffrail.model.batch.TransactionMarkers;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
 import java.util.Map;
@@ -42,7 +42,7 @@ final class CompactionFilter {
      *     a table read until they see the log's last offset
      */
     record Rules(
-            KeyScan.Keys keys,
+            CompactionKeyScan.Keys keys,
             AbortedRanges aborted,
             long tombstoneEndOffset,
             long markerEndOffset,
@@ -89,12 +89,12 @@ final class CompactionFilter {
     }
 
     /** Returns the filter that {@link #recordsOf} needs for all entries of a segment. */
-    RecordFilter latestIn(Segment segment) {
+    CompactionRecordFilter latestIn(Segment segment) {
         return rules.keys.superseded().filter(segment.baseOffset());
     }
 
     /** Returns the filter for the records of the next entry. {@link #keepsEntry} must follow. */
-    RecordFilter recordsOf(ByteBuffer entry, int at, RecordFilter latest) {
+    CompactionRecordFilter recordsOf(ByteBuffer entry, int at, CompactionRecordFilter latest) {
         boolean aborted = rules.aborted.contains(entry, at);
         return (record, offset) -> {
             boolean isLatest = latest.keep(record, offset); // first, because it counts all records
@@ -128,12 +128,12 @@ final class CompactionFilter {
 
     /** Returns whether an entry stays, in a file that ends at {@code fileEndOffset}. */
     boolean keepsEntry(ByteBuffer entry, int at, boolean keepsRecords, long fileEndOffset) {
-        if (Markers.isMarker(entry, at)) {
+        if (TransactionMarkers.isMarker(entry, at)) {
             return keepsMarker(entry, at, fileEndOffset);
         }
         boolean keeps =
                 keepsRecords || isFixed(entry, at, fileEndOffset) || isLastOfProducer(entry, at);
-        if (Markers.isOfTransaction(entry, at)) {
+        if (TransactionMarkers.isOfTransaction(entry, at)) {
             unmarked.merge(TransactionId.of(entry, at), keeps, Boolean::logicalOr);
         }
         return keeps;

@@ -7,9 +7,9 @@ import io.taffrail.logstore.compaction.RewritePlan.Group;
 import io.taffrail.logstore.compaction.RewritePlan.Survey;
 import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.segment.Segment;
+import io.taffrail.model.batch.CompactionRecordFilter;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
-import io.taffrail.model.batch.RecordFilter;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -83,7 +83,7 @@ final class CompactionPass {
     /** Adds up what stays of a segment, without compressing anything. */
     private final class Surveyor implements CompactionReader.EntryVisitor {
         private final long endOffset;
-        private final RecordFilter latest;
+        private final CompactionRecordFilter latest;
         private boolean changes;
         private long keptBytes;
 
@@ -94,7 +94,7 @@ final class CompactionPass {
 
         @Override
         public boolean visit(ByteBuffer entry, int at) throws IOException {
-            RecordFilter keeps = filter.recordsOf(entry, at, latest);
+            CompactionRecordFilter keeps = filter.recordsOf(entry, at, latest);
             RecordCursor records = new RecordCursor(log.plainRecords(entry, at));
             long base = RecordBatchLayout.baseOffset(entry, at);
             long plain = 0;

@@ -7,9 +7,9 @@ import io.taffrail.logstore.segment.EntryScanner.Depth;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.batch.EntryCheck;
-import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
+import io.taffrail.model.batch.TransactionMarkers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -105,7 +105,7 @@ final class CompactionReader {
     /** Returns whether one of the segments has the marker of a transaction. */
     boolean findsMarker(List<Segment> segments) throws IOException {
         for (Segment segment : segments) {
-            if (!forEachEntry(segment, (entry, at) -> !Markers.isMarker(entry, at))) {
+            if (!forEachEntry(segment, (entry, at) -> !TransactionMarkers.isMarker(entry, at))) {
                 return true;
             }
         }

@@ -47,9 +47,9 @@ record CompactionSchedule(
         SegmentSummary first = dirty.get(0);
         long deadlineMs =
                 Math.min(
-                        Retention.after(
+                        SegmentRetention.after(
                                 first.firstAppendTimeMs(), config.compactionPolicy().maxLag()),
-                        Retention.after(
+                        SegmentRetention.after(
                                 Math.max(first.maxAppendTimeMs(), lastPassMs), LONGEST_WAIT));
         return Math.min(Math.max(deadlineMs, oldEnoughMs(first)), largeEnoughMs(roomBytes));
     }
@@ -83,7 +83,7 @@ record CompactionSchedule(
      */
     long quietFromMs(long lastAppendMs, long declinedEndOffset) {
         long fromMs =
-                Retention.after(
+                SegmentRetention.after(
                         Math.max(lastAppendMs, lastPassMs),
                         Duration.ofMillis(cleanBytes / QUIET_BYTES_PER_MS));
         for (SegmentSummary segment : dirty) {
@@ -107,6 +107,8 @@ record CompactionSchedule(
 
     private long oldEnoughMs(SegmentSummary segment) {
         Duration lag = config.minCompactionLag();
-        return lag.isZero() ? Long.MIN_VALUE : Retention.after(segment.maxAppendTimeMs() + 1, lag);
+        return lag.isZero()
+                ? Long.MIN_VALUE
+                : SegmentRetention.after(segment.maxAppendTimeMs() + 1, lag);
     }
 }

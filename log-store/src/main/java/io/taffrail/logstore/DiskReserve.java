@@ -4,7 +4,7 @@ package io.taffrail.logstore;
 import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.SpareFile;
-import io.taffrail.logstore.segment.Room;
+import io.taffrail.logstore.segment.BackgroundDiskBudget;
 import io.taffrail.model.Clock;
 import io.taffrail.model.cluster.MoveHeadroom;
 import java.io.IOException;
@@ -112,7 +112,7 @@ public final class DiskReserve {
      *     quarter of the reserve, because otherwise a disk that is full of dead records would stay
      *     full
      */
-    Room room(boolean freesSpace) {
+    BackgroundDiskBudget room(boolean freesSpace) {
         return bytes -> require(bytes - (freesSpace ? reserveBytes / 4 : 0));
     }
 

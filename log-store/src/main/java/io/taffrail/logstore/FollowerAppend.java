@@ -7,8 +7,8 @@ import io.taffrail.logstore.segment.Segment.EntryHeader;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.EntryCheck;
-import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.batch.TransactionMarkers;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -52,7 +52,7 @@ final class FollowerAppend {
             }
             lastEpoch = RecordBatchLayout.leaderEpoch(entries, at);
             headers.add(new EntryHeader(entries, at));
-            hasOnlyMarkers &= Markers.isMarker(entries, at);
+            hasOnlyMarkers &= TransactionMarkers.isMarker(entries, at);
             endOffset = RecordBatchLayout.endOffset(entries, at);
             at += RecordBatchLayout.entryBytes(entries, at);
         }

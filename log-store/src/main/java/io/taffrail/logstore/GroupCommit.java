@@ -26,7 +26,7 @@ import org.slf4j.LoggerFactory;
  * needs no hand-over between threads. If more callers wait when that round ends, a thread of the
  * executor runs the next rounds, so that no caller's thread works for others. After a round that
  * served several appenders, the next one waits briefly for them to append again ({@link
- * RoundGathering}).
+ * GroupCommitDelay}).
  *
  * <p>After the first failure nothing is forced again, and all callers get the error (P18). A lack
  * of file descriptors is not a failure: the round runs again after a pause. No thread waits during
@@ -65,7 +65,7 @@ final class GroupCommit {
     private final Round round;
     private final Outcome outcome;
     private final Clock clock;
-    private final RoundGathering gathering; // used only by the thread that runs a round
+    private final GroupCommitDelay gathering; // used only by the thread that runs a round
 
     private final Object lock = new Object();
     private final PriorityQueue<Waiter> waiters =
@@ -83,7 +83,7 @@ final class GroupCommit {
         this.round = round;
         this.outcome = outcome;
         this.clock = clock;
-        this.gathering = new RoundGathering(clock);
+        this.gathering = new GroupCommitDelay(clock);
         this.durableEndOffset = durableEndOffset;
     }
 
@@ -228,7 +228,7 @@ final class GroupCommit {
         } catch (RuntimeException | Error e) {
             // This is a bug, or the heap is full. Callers must not wait forever. The fsync itself
             // may have failed, so it is not retried. A lack of direct memory does not end up here:
-            // in a round only LogClaims needs direct memory, and it can do without.
+            // in a round only DurableLogState needs direct memory, and it can do without.
             failed = new IOException("a round of fsync was aborted: " + e, e);
         }
         long tookNanos = clock.nanoTime() - beganNanos;

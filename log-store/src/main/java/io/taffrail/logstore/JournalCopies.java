@@ -50,7 +50,7 @@ final class JournalCopies {
      * Reference that the journal keeps until its next checkpoint. On a quiet broker that may take
      * months, so a closed log must not stay in memory through it.
      */
-    private static final class Link implements Journal.Holder {
+    private static final class Link implements Journal.JournaledLog {
         private volatile Optional<JournalCopies> copies;
 
         Link(JournalCopies copies) {
@@ -156,8 +156,8 @@ final class JournalCopies {
         if (log == null || log.key() != key) {
             log = new JournalRecord.Log(partition.topicId(), partition.partition(), key);
         }
-        JournalRecord.Draft record =
-                new JournalRecord.Draft(
+        JournalRecord.UnwrittenRecord record =
+                new JournalRecord.UnwrittenRecord(
                         log, active.baseOffset(), from, active.endOffset(), entries);
         Copy copy = new Copy(active, end, active.endOffset());
         synchronized (this) {

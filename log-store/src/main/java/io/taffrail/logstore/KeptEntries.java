@@ -46,12 +46,13 @@ public final class KeptEntries {
     }
 
     private final PartitionLog log;
-    private final NavigableSet<KeptFile> kept = new ConcurrentSkipListSet<>(KeptFile.ORDER);
+    private final NavigableSet<KeptSegmentFile> kept =
+            new ConcurrentSkipListSet<>(KeptSegmentFile.ORDER);
 
     /** Creates the kept entries of a log whose directory has these files. */
     KeptEntries(PartitionLog log, List<Path> files) {
         this.log = log;
-        files.forEach(file -> KeptFile.of(file).ifPresent(kept::add));
+        files.forEach(file -> KeptSegmentFile.of(file).ifPresent(kept::add));
     }
 
     public boolean isEmpty() {
@@ -112,7 +113,7 @@ public final class KeptEntries {
             if (rest.endPosition() > position) {
                 save(
                         rest,
-                        new KeptFile(
+                        new KeptSegmentFile(
                                 segment.prefix(position).endOffset(),
                                 segment.endOffset(),
                                 leaderEpoch));
@@ -131,7 +132,7 @@ public final class KeptEntries {
     }
 
     /** Takes at most half of the free space, because other logs need the rest. */
-    private void save(FileRange bytes, KeptFile file) throws IOException {
+    private void save(FileRange bytes, KeptSegmentFile file) throws IOException {
         if (bytes.endPosition() - bytes.position() > files().usableBytes(log.directory()) / 2) {
             throw new DiskFullException(
                     "there is no room for the entries behind the damage, which the leader may lack. Free some space",
@@ -159,7 +160,7 @@ public final class KeptEntries {
             log.restartAt(leader, segment -> keep(segment, leaderEpoch));
             return;
         }
-        for (KeptFile file : List.copyOf(kept)) {
+        for (KeptSegmentFile file : List.copyOf(kept)) {
             release(file, mayBeLastCopy);
             kept.remove(file);
         }
@@ -175,11 +176,11 @@ public final class KeptEntries {
         if (files().exists(segment.path()) && files().size(segment.path()) > 0) {
             leaveToOperator(
                     segment.path(),
-                    new KeptFile(segment.baseOffset(), segment.endOffset(), leaderEpoch));
+                    new KeptSegmentFile(segment.baseOffset(), segment.endOffset(), leaderEpoch));
         }
     }
 
-    private void leaveToOperator(Path path, KeptFile file) throws IOException {
+    private void leaveToOperator(Path path, KeptSegmentFile file) throws IOException {
         Path removed = file.in(log.directory(), REMOVED_SUFFIX);
         files().rename(path, removed);
         LOG.warn(
@@ -192,13 +193,14 @@ public final class KeptEntries {
     private long knownEndOffset() {
         long reached = Math.max(log.logEndOffset(), log.recoveryReport().knownDurableEndOffset());
         return kept.stream()
-                .mapToLong(KeptFile::endOffset)
+                .mapToLong(KeptSegmentFile::endOffset)
                 .reduce(Math.max(reached, log.tombstoneHorizon()), Math::max);
     }
 
     private void keep(Segment segment, int leaderEpoch) throws IOException {
         if (files().exists(segment.path()) && files().size(segment.path()) > 0) {
-            KeptFile file = new KeptFile(segment.baseOffset(), segment.endOffset(), leaderEpoch);
+            KeptSegmentFile file =
+                    new KeptSegmentFile(segment.baseOffset(), segment.endOffset(), leaderEpoch);
             files().rename(segment.path(), file.in(log.directory()));
             kept.add(file);
         }
@@ -216,7 +218,8 @@ public final class KeptEntries {
             SegmentFile segment = segments.get(i);
             files.rename(
                     segment.path(),
-                    new KeptFile(segment.baseOffset(), endOffset, leaderEpoch).in(log.directory()));
+                    new KeptSegmentFile(segment.baseOffset(), endOffset, leaderEpoch)
+                            .in(log.directory()));
             files.syncDirectory(log.directory());
             endOffset = segment.baseOffset();
         }
@@ -247,7 +250,7 @@ public final class KeptEntries {
      * own afterwards. Returns false if {@code appender} refused some.
      */
     public boolean restore(Appender appender) throws IOException {
-        return new KeptRestore(log, appender).run(List.copyOf(kept));
+        return new KeptEntriesRestore(log, appender).run(List.copyOf(kept));
     }
 
     // Releasing
@@ -261,7 +264,7 @@ public final class KeptEntries {
      * @param lossEpoch latest leader epoch at whose start the partition may have lost records
      */
     public void release(boolean isWhole, int lossEpoch) throws IOException {
-        for (KeptFile file : List.copyOf(kept)) {
+        for (KeptSegmentFile file : List.copyOf(kept)) {
             // The entry before the next one tells a restore that both have the same history.
             boolean isPassed =
                     file.endOffset() < log.durableEndOffset()
@@ -273,7 +276,7 @@ public final class KeptEntries {
         }
     }
 
-    private void release(KeptFile file, boolean mayBeLastCopy) throws IOException {
+    private void release(KeptSegmentFile file, boolean mayBeLastCopy) throws IOException {
         Path path = file.in(log.directory());
         if (!files().exists(path)) {
             return; // an operator needed its room

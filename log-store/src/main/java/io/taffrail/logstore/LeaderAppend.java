@@ -16,11 +16,11 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.BatchValidator;
-import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.batch.TransactionMarkers;
 import io.taffrail.model.batch.WriterIds;
-import io.taffrail.model.tier.Backups;
+import io.taffrail.model.tier.BackupMetadata;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -77,7 +77,7 @@ final class LeaderAppend {
     }
 
     private Optional<LogFailure> aheadOfClock(ProducedBatch batch, LogConfig config) {
-        long latestMs = Retention.after(appendTimeMs, config.maxTimestampAhead());
+        long latestMs = SegmentRetention.after(appendTimeMs, config.maxTimestampAhead());
         if (batch.maxTimestampMs() <= latestMs || config.givesAppendTime()) {
             return Optional.empty();
         }
@@ -177,7 +177,7 @@ final class LeaderAppend {
         return isUnknown
                         && batch.anyFirstSequence()
                         && (!WriterIds.isWriter(batch.producerId())
-                                || batch.producerEpoch() == Markers.STAGED)
+                                || batch.producerEpoch() == TransactionMarkers.STAGED)
                 ? new SequenceCheck.First()
                 : check;
     }
@@ -201,7 +201,7 @@ final class LeaderAppend {
     }
 
     private boolean isRestored(OptionalInt epochOfBatch) {
-        return leaderEpoch - epochOfBatch.orElse(0) >= Backups.EPOCH_MARGIN;
+        return leaderEpoch - epochOfBatch.orElse(0) >= BackupMetadata.EPOCH_MARGIN;
     }
 
     /** Checks the limits of transactions, and reserves room for a new producer. */
@@ -228,7 +228,7 @@ final class LeaderAppend {
      * first one that is no true retry counts as invalid. May read the disk.
      */
     void checkRetries(PartitionLog log) throws IOException {
-        RetryCheck check = new RetryCheck(log, appendTimeMs);
+        ProducerRetryCheck check = new ProducerRetryCheck(log, appendTimeMs);
         trueRetries = new HashSet<>(trueRetries);
         for (Retry retry : unchecked) {
             Optional<LogFailure> refusal = refusalOfRestart(retry, log);

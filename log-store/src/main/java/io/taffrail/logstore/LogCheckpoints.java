@@ -14,10 +14,10 @@ import java.util.Optional;
  */
 public final class LogCheckpoints {
     private final LogGuard guard;
-    private final PatientFiles files;
+    private final DescriptorWaitingFiles files;
     private final GroupCommit groupCommit;
     private final LogSegments segments;
-    private final LogClaims claims;
+    private final DurableLogState claims;
     private final Optional<LogTail> tail;
 
     private volatile boolean atRest = true; // no change since the files were released
@@ -26,10 +26,10 @@ public final class LogCheckpoints {
 
     LogCheckpoints(
             LogGuard guard,
-            PatientFiles files,
+            DescriptorWaitingFiles files,
             GroupCommit groupCommit,
             LogSegments segments,
-            LogClaims claims,
+            DurableLogState claims,
             Optional<LogTail> tail) {
         this.guard = guard;
         this.files = files;

@@ -74,7 +74,9 @@ public final class LogCompactor {
         Clock clock = log.environment().clock();
         long startNanos = clock.nanoTime();
         LongSupplier time =
-                () -> Retention.after(nowMs, Duration.ofNanos(clock.nanoTime() - startNanos));
+                () ->
+                        SegmentRetention.after(
+                                nowMs, Duration.ofNanos(clock.nanoTime() - startNanos));
         return new Run(time, time, time, tombstoneEnd, Long.MAX_VALUE).toItsEnd();
     }
 
@@ -229,8 +231,14 @@ public final class LogCompactor {
                 return; // deleted meanwhile
             }
             Visibility visible = log.visibility(log.highWatermark());
-            KeyScan.Keys keys =
-                    new KeyScan(log, reader, visible.aborted(), segments, formerEndOffset, mapBytes)
+            CompactionKeyScan.Keys keys =
+                    new CompactionKeyScan(
+                                    log,
+                                    reader,
+                                    visible.aborted(),
+                                    segments,
+                                    formerEndOffset,
+                                    mapBytes)
                             .run();
             isStuck =
                     keys.endOffset() == formerEndOffset && formerEndOffset >= log.logStartOffset();
@@ -259,7 +267,7 @@ public final class LogCompactor {
                     segments)) { // its transaction may have entries in any earlier one
                 segments = below(endOf(segments), compactable.segments());
             }
-            pass(segments, KeyScan.Keys.none(log), visible, Long.MAX_VALUE);
+            pass(segments, CompactionKeyScan.Keys.none(log), visible, Long.MAX_VALUE);
         }
 
         private long expiredEndOffset() {
@@ -276,7 +284,10 @@ public final class LogCompactor {
          * maxBytes}.
          */
         private boolean pass(
-                List<Segment> segments, KeyScan.Keys keys, Visibility visible, long maxBytes)
+                List<Segment> segments,
+                CompactionKeyScan.Keys keys,
+                Visibility visible,
+                long maxBytes)
                 throws IOException {
             if (segments.isEmpty()) {
                 return true;

@@ -3,7 +3,7 @@ package io.taffrail.logstore;
 
 import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.files.FileSystem;
-import io.taffrail.logstore.recovery.Checkpoint;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
 import io.taffrail.model.TopicPartition;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -20,9 +20,9 @@ public final class LogDirectories {
     public static Optional<TopicPartition> partitionOf(FileSystem files, Path directory)
             throws IOException {
         try {
-            Optional<Checkpoint> checkpoint = Checkpoint.read(files, directory);
+            Optional<LogCheckpointFile> checkpoint = LogCheckpointFile.read(files, directory);
             if (checkpoint.isPresent()) {
-                return checkpoint.map(Checkpoint::partition);
+                return checkpoint.map(LogCheckpointFile::partition);
             }
         } catch (DamagedFileException e) {
             // Try the name of the directory instead.

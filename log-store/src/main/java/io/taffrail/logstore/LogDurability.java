@@ -39,7 +39,7 @@ final class LogDurability {
     private final PartitionLog log;
     private final LogEnvironment environment;
     private final LogSegments segments;
-    private final LogClaims claims;
+    private final DurableLogState claims;
     private final Owner owner;
     private final IoTimer forcing;
     private final GroupCommit groupCommit;
@@ -49,7 +49,7 @@ final class LogDurability {
             PartitionLog log,
             LogEnvironment environment,
             LogSegments segments,
-            LogClaims claims,
+            DurableLogState claims,
             Owner owner) {
         this.log = log;
         this.environment = environment;

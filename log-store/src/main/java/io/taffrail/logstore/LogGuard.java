@@ -52,7 +52,7 @@ final class LogGuard {
     private static final long LOOK_AGAIN_MS = 10;
 
     private final Path directory;
-    private final PatientFiles files;
+    private final DescriptorWaitingFiles files;
     private final GroupCommit groupCommit;
     private final Owner owner;
     private final IoTimer changing;
@@ -71,7 +71,7 @@ final class LogGuard {
      */
     LogGuard(
             Path directory,
-            PatientFiles files,
+            DescriptorWaitingFiles files,
             GroupCommit groupCommit,
             List<DamagedRange> damage,
             Clock clock,
@@ -169,7 +169,7 @@ final class LogGuard {
      * Runs a change under the lock, while no round of fsync is running. A full disk closes the log
      * for good, like any other I/O error: claims and entries may already be gone, and a retry would
      * take unfinished steps for done. A lack of file descriptors does not close the log, because
-     * {@link PatientFiles} prevents it from interrupting the change halfway.
+     * {@link DescriptorWaitingFiles} prevents it from interrupting the change halfway.
      *
      * @param repairs whether the change removes damage, and so may run on a damaged log
      */

@@ -7,12 +7,12 @@ import io.taffrail.logstore.inspect.LogWalk;
 import io.taffrail.logstore.inspect.SegmentFile;
 import io.taffrail.logstore.recovery.NewerFormatException;
 import io.taffrail.logstore.segment.SegmentContext;
+import io.taffrail.logstore.transaction.OpenTransactionPart;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.logstore.transaction.TransactionStates;
-import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.model.batch.EntryCheck;
-import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.batch.TransactionMarkers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ final class LogHoles {
     private final List<Hole> holes = new ArrayList<>();
     private final List<SegmentFile> overlapping = new ArrayList<>();
     private final TransactionStates transactions = new TransactionStates();
-    private final List<UndecidedShare> cut = new ArrayList<>();
+    private final List<OpenTransactionPart> cut = new ArrayList<>();
     private final long logStartOffset;
     private SegmentFile segment;
     private long position; // after the last valid entry
@@ -84,9 +84,9 @@ final class LogHoles {
     }
 
     /** Returns the transactions that have intact batches and no intact marker, the oldest first. */
-    List<UndecidedShare> withoutMarker() {
+    List<OpenTransactionPart> withoutMarker() {
         return Stream.concat(cut.stream(), transactions.open().stream())
-                .sorted(Comparator.comparingLong(UndecidedShare::firstOffset))
+                .sorted(Comparator.comparingLong(OpenTransactionPart::firstOffset))
                 .toList();
     }
 
@@ -95,7 +95,7 @@ final class LogHoles {
      * marker, and the writer's next transaction must not decide it.
      */
     private void cutAtHole(TransactionId id) {
-        if (id.number() == Markers.STAGED && !holes.isEmpty()) {
+        if (id.number() == TransactionMarkers.STAGED && !holes.isEmpty()) {
             transactions
                     .find(id)
                     .filter(open -> open.lastOffset() < holes.get(holes.size() - 1).fromOffset())
@@ -120,7 +120,8 @@ final class LogHoles {
             offset = entry.endOffset();
             epoch = RecordBatchLayout.leaderEpoch(entry.buffer(), entry.at());
             timeMs = RecordBatchLayout.appendTimeMs(entry.buffer(), entry.at());
-            if (offset > logStartOffset && Markers.isOfTransaction(entry.buffer(), entry.at())) {
+            if (offset > logStartOffset
+                    && TransactionMarkers.isOfTransaction(entry.buffer(), entry.at())) {
                 cutAtHole(TransactionId.of(entry.buffer(), entry.at()));
                 transactions.stored(entry.buffer(), entry.at());
                 transactions.forgetAbortedBelow(Long.MAX_VALUE);

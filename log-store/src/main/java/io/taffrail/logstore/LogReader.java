@@ -36,9 +36,9 @@ final class LogReader {
 
     private final PartitionLog log;
     private final SegmentContext context;
-    private final Slices slices;
+    private final OpenLogSlices slices;
 
-    LogReader(PartitionLog log, SegmentContext context, Slices slices) {
+    LogReader(PartitionLog log, SegmentContext context, OpenLogSlices slices) {
         this.log = log;
         this.context = context;
         this.slices = slices;
@@ -349,7 +349,8 @@ final class LogReader {
     /** Searches the newest segments first, so that their times rule out most of the older ones. */
     private Search searchHighestTime(Visibility visible) throws IOException {
         long startOffset = log.logStartOffset();
-        HighestTime highest = new HighestTime(log, context.timestampType(), startOffset, visible);
+        MaxTimestampSearch highest =
+                new MaxTimestampSearch(log, context.timestampType(), startOffset, visible);
         List<Segment> segments = log.segments();
         Optional<TimedOffset> found = Optional.empty();
         for (int i = indexOf(segments, visible.endOffset() - 1); i >= 0; i--) {

@@ -11,12 +11,12 @@ import io.taffrail.logstore.files.LogFile;
 import io.taffrail.logstore.files.SmallFile;
 import io.taffrail.logstore.inspect.LogFiles;
 import io.taffrail.logstore.inspect.SegmentFile;
-import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.DamagedRange;
-import io.taffrail.logstore.recovery.Suspicion;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
+import io.taffrail.logstore.recovery.LossSuspicion;
 import io.taffrail.logstore.segment.FileRange;
 import io.taffrail.logstore.segment.Segment;
-import io.taffrail.logstore.transaction.UndecidedShare;
+import io.taffrail.logstore.transaction.OpenTransactionPart;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.io.IOException;
@@ -61,14 +61,14 @@ public final class LogSalvage {
     private final FileSystem files;
     private final PartitionLog log;
     private final LogFiles stored;
-    private final LostMarkers lostMarkers;
+    private final LostTransactionMarkers lostMarkers;
     private final Map<Hole, List<ProducedBatch>> markers = new HashMap<>();
 
     private LogSalvage(FileSystem files, PartitionLog log) {
         this.files = files;
         this.log = log;
         this.stored = new LogFiles(files, log.directory(), log.partition());
-        this.lostMarkers = new LostMarkers(log, stored);
+        this.lostMarkers = new LostTransactionMarkers(log, stored);
     }
 
     /**
@@ -83,7 +83,7 @@ public final class LogSalvage {
     }
 
     private List<Loss> run() throws IOException {
-        if (stored.checkpoint().filter(Checkpoint::dependsOnJournal).isPresent()) {
+        if (stored.checkpoint().filter(LogCheckpointFile::dependsOnJournal).isPresent()) {
             // A replay would write to the positions that the entries had before.
             throw new IOException(
                     log.directory()
@@ -109,16 +109,16 @@ public final class LogSalvage {
         for (var holes : bySegment.entrySet()) {
             rewrite(holes.getKey(), holes.getValue());
         }
-        Suspicion.clear(files, log.directory()); // the operator has accepted the loss
+        LossSuspicion.clear(files, log.directory()); // the operator has accepted the loss
         return finish();
     }
 
     /** Gives each lost marker a lost offset behind its batches. */
     private void placeMarkers(LogHoles found) throws IOException {
-        List<UndecidedShare> shares = new ArrayList<>(found.withoutMarker());
+        List<OpenTransactionPart> shares = new ArrayList<>(found.withoutMarker());
         // The last batches have the least choice.
-        shares.sort(Comparator.comparingLong(UndecidedShare::lastOffset).reversed());
-        for (UndecidedShare share : shares) {
+        shares.sort(Comparator.comparingLong(OpenTransactionPart::lastOffset).reversed());
+        for (OpenTransactionPart share : shares) {
             Optional<Hole> place =
                     found.holes().stream()
                             .filter(hole -> hole.fromOffset() > share.lastOffset())

@@ -17,7 +17,7 @@ import java.nio.channels.WritableByteChannel;
  * {@link SliceRevokedException}.
  */
 public final class LogSlice implements LogReadResult, AutoCloseable {
-    private final Slices owner;
+    private final OpenLogSlices owner;
     private final Segment segment; // null in an empty slice
     private final int generation;
     private final long position;
@@ -27,7 +27,7 @@ public final class LogSlice implements LogReadResult, AutoCloseable {
     private volatile long lastUsedNanos;
     private boolean released;
 
-    LogSlice(Slices owner, Segment segment, int generation, Segment.Run run) {
+    LogSlice(OpenLogSlices owner, Segment segment, int generation, Segment.Run run) {
         this.owner = owner;
         this.segment = segment;
         this.generation = generation;

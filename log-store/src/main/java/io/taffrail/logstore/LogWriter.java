@@ -11,7 +11,7 @@ import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.OffsetAndEpoch;
-import io.taffrail.model.batch.Markers;
+import io.taffrail.model.batch.TransactionMarkers;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
@@ -227,7 +227,7 @@ final class LogWriter {
 
     private static boolean hasTransactions(List<Segment.EntryHeader> headers) {
         for (Segment.EntryHeader header : headers) {
-            if (Markers.isOfTransaction(header.buffer(), header.at())) {
+            if (TransactionMarkers.isOfTransaction(header.buffer(), header.at())) {
                 return true;
             }
         }

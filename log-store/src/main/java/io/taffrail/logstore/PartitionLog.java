@@ -8,26 +8,26 @@ import io.taffrail.logstore.files.DiskFullException;
 import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.DamagedRange;
+import io.taffrail.logstore.recovery.LossSuspicion;
 import io.taffrail.logstore.recovery.ProducerRecovery;
 import io.taffrail.logstore.recovery.RecoveredLog;
 import io.taffrail.logstore.recovery.RecoveryReport;
-import io.taffrail.logstore.recovery.Suspicion;
 import io.taffrail.logstore.segment.DamagedEntryException;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
 import io.taffrail.logstore.segment.SegmentSummary;
+import io.taffrail.logstore.transaction.OpenTransactionPart;
 import io.taffrail.logstore.transaction.TransactionId;
-import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.ConfirmedShare;
-import io.taffrail.model.Downtime;
+import io.taffrail.model.LogDowntime;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.BatchValidator;
 import io.taffrail.model.batch.Compression;
-import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.batch.TransactionMarkers;
 import io.taffrail.model.cluster.TopicEntry;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -64,14 +64,14 @@ import java.util.function.IntFunction;
 public final class PartitionLog implements AutoCloseable {
     private final LogEnvironment environment;
     private final FencedFiles fence;
-    private final PatientFiles files;
+    private final DescriptorWaitingFiles files;
     private final SegmentContext context;
     private volatile LogConfig config;
     private volatile BatchValidator validator;
     private final RecoveryReport recoveryReport;
     private final LogReader reader;
-    private final Slices slices;
-    private final Downtime downtime;
+    private final OpenLogSlices slices;
+    private final LogDowntime downtime;
     private final LogDurability durability;
     private final Optional<LogTail> tail;
 
@@ -83,7 +83,7 @@ public final class PartitionLog implements AutoCloseable {
      */
     private final LogGuard guard;
 
-    private final LogClaims claims;
+    private final DurableLogState claims;
     private final LogSegments segments;
     private final LeaderEpochs epochs;
     private final LogWriter writer;
@@ -91,7 +91,7 @@ public final class PartitionLog implements AutoCloseable {
     private final KeptEntries kept;
     private final LogCheckpoints checkpoints;
     private final LogChanges changes;
-    private final LogShortening shortening;
+    private final LogTruncation shortening;
     private final CompactableLog compactable;
     private final CompactionNeed compactionNeed = new CompactionNeed(this);
     private final AtomicReference<LogPin> pin = new AtomicReference<>(); // null if there is none
@@ -134,7 +134,7 @@ public final class PartitionLog implements AutoCloseable {
         this.validator = new BatchValidator(config.batchLimits());
         this.recoveryReport = recovered.report();
         this.claims =
-                new LogClaims(
+                new DurableLogState(
                         context,
                         recovered.checkpoint(),
                         recovered.fsyncedEnd(),
@@ -158,7 +158,7 @@ public final class PartitionLog implements AutoCloseable {
         this.aborts = new AbortIndex(this, writer);
         this.kept = new KeptEntries(this, opened.names());
         this.downtime = downtimeBefore(environment.clock().wallMs(), recovered.segments());
-        this.slices = new Slices(environment.clock(), this::findsDamage, this::reportUse);
+        this.slices = new OpenLogSlices(environment.clock(), this::findsDamage, this::reportUse);
         this.reader = new LogReader(this, context, slices);
         this.guard =
                 new LogGuard(
@@ -172,7 +172,7 @@ public final class PartitionLog implements AutoCloseable {
                 new LogCheckpoints(guard, files, durability.rounds(), segments, claims, tail);
         this.changes = new LogChanges(this, guard, segments, durability, aborts);
         this.shortening =
-                new LogShortening(
+                new LogTruncation(
                         this,
                         files,
                         environment.reserve(),
@@ -249,7 +249,7 @@ public final class PartitionLog implements AutoCloseable {
 
     private void clearReportedSuspicion() throws IOException {
         if (suspicionReported) {
-            Suspicion.clear(files, directory());
+            LossSuspicion.clear(files, directory());
             suspicionReported = false;
         }
     }
@@ -477,13 +477,13 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /** Returns the time before an opening in which the cluster may have been switched off. */
-    private static Downtime downtimeBefore(long openedMs, List<Segment> segments) {
-        return new Downtime(Retention.lastAppendMs(segments).orElse(openedMs), openedMs);
+    private static LogDowntime downtimeBefore(long openedMs, List<Segment> segments) {
+        return new LogDowntime(SegmentRetention.lastAppendMs(segments).orElse(openedMs), openedMs);
     }
 
     /** Returns the time of the newest append, or empty if the log has no entries. */
     public OptionalLong lastAppendMs() {
-        return Retention.lastAppendMs(segments.current());
+        return SegmentRetention.lastAppendMs(segments.current());
     }
 
     /** Closes the active segment if it is older than {@code segment.ms}. Call this regularly. */
@@ -519,9 +519,9 @@ public final class PartitionLog implements AutoCloseable {
         long dueMs =
                 Math.min(
                         writer.producers().nextExpiryMs(),
-                        Retention.nextRollMs(config, segments.active()));
+                        SegmentRetention.nextRollMs(config, segments.active()));
         return retains
-                ? Math.min(dueMs, Retention.nextDeletionMs(config, segments.current()))
+                ? Math.min(dueMs, SegmentRetention.nextDeletionMs(config, segments.current()))
                 : dueMs;
     }
 
@@ -540,7 +540,7 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /** Returns the transactions that have batches here and no marker, the oldest first. */
-    public List<UndecidedShare> openTransactions() {
+    public List<OpenTransactionPart> openTransactions() {
         return writer.producers().transactions().open();
     }
 
@@ -548,7 +548,7 @@ public final class PartitionLog implements AutoCloseable {
         return writer.producers().transactions().openCount() > 0;
     }
 
-    public Optional<UndecidedShare> openTransaction(TransactionId id) {
+    public Optional<OpenTransactionPart> openTransaction(TransactionId id) {
         return writer.producers().transactions().find(id);
     }
 
@@ -563,7 +563,9 @@ public final class PartitionLog implements AutoCloseable {
                 new LeaderAppend(context.partition(), leaderEpoch, environment.clock());
         return changes.run(() -> {
             boolean holds = openTransaction(id).map(open -> holds(open, share)).orElse(true);
-            append.mark(Markers.of(id.writerId(), id.number(), holds ? share.recordCount() : 0));
+            append.mark(
+                    TransactionMarkers.of(
+                            id.writerId(), id.number(), holds ? share.recordCount() : 0));
             return writer.append(append, OptionalLong.empty()).get(0);
         });
     }
@@ -579,18 +581,21 @@ public final class PartitionLog implements AutoCloseable {
                 new LeaderAppend(context.partition(), leaderEpoch, environment.clock());
         return changes.run(() -> {
             boolean isOpen =
-                    openTransaction(new TransactionId(writerId, Markers.STAGED))
+                    openTransaction(new TransactionId(writerId, TransactionMarkers.STAGED))
                             .filter(open -> firstOffset.equals(OptionalLong.of(open.firstOffset())))
                             .isPresent();
             append.mark(
                     isOpen
-                            ? Markers.of(writerId, Markers.STAGED, commits ? Markers.ALL : 0)
-                            : Markers.of(writerId, 0, 0));
+                            ? TransactionMarkers.of(
+                                    writerId,
+                                    TransactionMarkers.STAGED,
+                                    commits ? TransactionMarkers.ALL : 0)
+                            : TransactionMarkers.of(writerId, 0, 0));
             return writer.append(append, OptionalLong.empty()).get(0);
         });
     }
 
-    private boolean holds(UndecidedShare open, ConfirmedShare share) {
+    private boolean holds(OpenTransactionPart open, ConfirmedShare share) {
         return open.firstOffset() <= share.lastOffset()
                 && share.lastOffset() <= open.lastOffset()
                 && epochOf(share.lastOffset()).equals(OptionalInt.of(share.leaderEpoch()));
@@ -915,7 +920,7 @@ public final class PartitionLog implements AutoCloseable {
 
     /** Returns the log start that {@link #retain(long, long)} would choose. */
     public long startAfterRetention(long nowMs, long heldOffset) {
-        return Retention.newLogStart(
+        return SegmentRetention.newLogStart(
                 config, segments.current(), logStartOffset(), stableOffset(), nowMs, heldOffset);
     }
 
@@ -933,7 +938,8 @@ public final class PartitionLog implements AutoCloseable {
     private long startInsideFirstSegment() throws IOException {
         guard.lock(); // otherwise a trim could delete the segment during the read
         try {
-            return Math.min(stableOffset(), Retention.startInsideFirst(config, segments.current()));
+            return Math.min(
+                    stableOffset(), SegmentRetention.startInsideFirst(config, segments.current()));
         } finally {
             guard.unlock();
         }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
-import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.JournalState;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
 import io.taffrail.logstore.recovery.LogRecovery;
 import io.taffrail.logstore.recovery.RecoveredLog;
 import io.taffrail.logstore.segment.SegmentContext;
@@ -21,7 +21,7 @@ import java.util.OptionalLong;
  */
 record RecoveredDirectory(
         FencedFiles fence,
-        PatientFiles files,
+        DescriptorWaitingFiles files,
         SegmentContext context,
         RecoveredLog log,
         List<Path> names) {
@@ -34,8 +34,8 @@ record RecoveredDirectory(
             OptionalLong cleanEndOffset)
             throws IOException {
         FencedFiles fence = new FencedFiles(environment.files());
-        PatientFiles files = new PatientFiles(fence);
-        if (!files.exists(directory.resolve(Checkpoint.FILE_NAME))) {
+        DescriptorWaitingFiles files = new DescriptorWaitingFiles(fence);
+        if (!files.exists(directory.resolve(LogCheckpointFile.FILE_NAME))) {
             // The directory exists already if an earlier opening stopped right after this.
             files.createDirectories(directory);
             files.syncDirectory(directory.toAbsolutePath().getParent());

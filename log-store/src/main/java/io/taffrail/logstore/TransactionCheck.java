@@ -5,15 +5,15 @@ import static io.taffrail.logstore.transaction.TransactionStates.MAX_OPEN;
 
 import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.producer.SequencedBatch;
+import io.taffrail.logstore.transaction.OpenTransactionPart;
 import io.taffrail.logstore.transaction.TransactionId;
-import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.TransactionLimits;
-import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.batch.TransactionMarkers;
 import java.util.List;
 import java.util.Optional;
 
@@ -31,7 +31,7 @@ final class TransactionCheck {
             boolean isForgotten,
             ProducerStates producers,
             TopicPartition partition) {
-        Optional<UndecidedShare> open =
+        Optional<OpenTransactionPart> open =
                 producers
                         .transactions()
                         .find(new TransactionId(batch.producerId(), batch.producerEpoch()));
@@ -61,7 +61,7 @@ final class TransactionCheck {
      * may be aborted (K7).
      */
     static Optional<LogFailure> refusalOfDuplicate(ProducedBatch batch, ProducerStates producers) {
-        if (!Markers.isStaged(batch.producerId(), batch.producerEpoch())) {
+        if (!TransactionMarkers.isStaged(batch.producerId(), batch.producerEpoch())) {
             return Optional.empty();
         }
         List<SequencedBatch> last = producers.batchesOf(batch.producerId());
@@ -73,7 +73,7 @@ final class TransactionCheck {
         int behind = (expected - batch.baseSequence()) & Integer.MAX_VALUE;
         return producers
                         .transactions()
-                        .find(new TransactionId(batch.producerId(), Markers.STAGED))
+                        .find(new TransactionId(batch.producerId(), TransactionMarkers.STAGED))
                         .filter(open -> behind <= open.records())
                         .isPresent()
                 ? Optional.empty()

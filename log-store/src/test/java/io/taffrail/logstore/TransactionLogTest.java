@@ -12,17 +12,17 @@ import io.taffrail.logstore.inspect.LogWalk;
 import io.taffrail.logstore.producer.ProducerLimit;
 import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.producer.ProducerStates;
+import io.taffrail.logstore.transaction.OpenTransactionPart;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.logstore.transaction.TransactionStates;
-import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.Clock;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
-import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.batch.TransactionMarkers;
 import io.taffrail.model.batch.WriterIds;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -121,7 +121,7 @@ class TransactionLogTest {
 
     private long markers() throws IOException {
         return entries(log, log.logEndOffset()).stream()
-                .filter(entry -> Markers.isMarker(entry, 0))
+                .filter(entry -> TransactionMarkers.isMarker(entry, 0))
                 .count();
     }
 
@@ -185,7 +185,7 @@ class TransactionLogTest {
 
     @Test
     void producersCannotWriteMarkers() throws IOException {
-        AppendResult result = log.appendAsLeader(Markers.of(WRITER, 0, 1), 0);
+        AppendResult result = log.appendAsLeader(TransactionMarkers.of(WRITER, 0, 1), 0);
 
         assertThat(((AppendResult.Rejected) result).failure().error())
                 .isEqualTo(LogError.UNSUPPORTED_FORMAT);
@@ -198,7 +198,7 @@ class TransactionLogTest {
         mark(WRITER, 0, ConfirmedShare.NONE);
         ConfirmedShare share = write(OTHER, 0, 0, "open");
         fillSegments();
-        List<UndecidedShare> open = log.openTransactions();
+        List<OpenTransactionPart> open = log.openTransactions();
         if (how.equals("stop")) {
             log.close();
         } else {
@@ -388,7 +388,7 @@ class TransactionLogTest {
         try (LogWalk walk = new LogWalk(files, 0)) {
             for (Optional<LogStep> step = walk.next(); step.isPresent(); step = walk.next()) {
                 if (step.get() instanceof LogStep.Entry entry
-                        && !Markers.isMarker(entry.buffer(), entry.at())) {
+                        && !TransactionMarkers.isMarker(entry.buffer(), entry.at())) {
                     outcomes.add(transactions.outcomeOf(entry));
                 }
             }

@@ -20,6 +20,6 @@ import java.util.function.Consumer;
 public record ControllerEnvironment(
         Clock clock,
         PeerConnections connections,
-        ClusterHome home,
+        ControllerHost home,
         Consumer<String> onDeath,
         Optional<RaftTls> tls) {}

@@ -5,23 +5,23 @@ import io.grpc.BindableService;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.api.v1.TransferControllerLeadershipRequest;
-import io.taffrail.controller.membership.Formation;
-import io.taffrail.controller.membership.Formation.Stage;
-import io.taffrail.controller.membership.Forming;
-import io.taffrail.controller.membership.GroupChanges;
-import io.taffrail.controller.membership.GroupPeer;
 import io.taffrail.controller.membership.OwnIntroduction;
-import io.taffrail.controller.membership.RemovalCheck;
-import io.taffrail.controller.membership.SuccessorCheck;
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.membership.QuorumBootstrap;
+import io.taffrail.controller.membership.QuorumFormation;
+import io.taffrail.controller.membership.QuorumFormation.Stage;
+import io.taffrail.controller.membership.QuorumReconfiguration;
+import io.taffrail.controller.membership.QuorumRemovalCheck;
+import io.taffrail.controller.membership.QuorumVoter;
+import io.taffrail.controller.membership.SuccessorClusterCheck;
 import io.taffrail.controller.quorum.QuorumMember;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.controller.ratis.RaftDirectory;
 import io.taffrail.controller.ratis.RaftMember;
 import io.taffrail.controller.ratis.RaftStart;
 import io.taffrail.controller.service.ControllerServices;
 import io.taffrail.controller.service.PortProbe;
 import io.taffrail.controller.service.QuorumChanges;
-import io.taffrail.controller.service.QuorumServiceImpl;
+import io.taffrail.controller.service.QuorumGrpcService;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
@@ -55,7 +55,7 @@ public final class ControllerNode implements AutoCloseable {
     private final ControllerServices controller;
     private final OwnIntroduction own;
     private final RaftDirectory directory;
-    private final Forming forming;
+    private final QuorumBootstrap forming;
     private final QuorumChanges groupChanges;
     private final List<BindableService> services;
     private volatile Optional<ControllerMetrics> metrics = Optional.empty();
@@ -64,7 +64,7 @@ public final class ControllerNode implements AutoCloseable {
     private boolean closed; // guarded by this
 
     /** Running member of the group, with its periodic checks. */
-    private record Member(Formation formation, RaftMember raft, MemberUpkeep upkeep) {}
+    private record Member(QuorumFormation formation, RaftMember raft, QuorumMemberMonitor upkeep) {}
 
     private ControllerNode(ControllerSettings settings, ControllerEnvironment environment) {
         this.settings = settings;
@@ -82,9 +82,9 @@ public final class ControllerNode implements AutoCloseable {
         directory =
                 new RaftDirectory(
                         settings.raftDirectory(),
-                        new PeerName(settings.nodeId(), settings.directoryId()));
+                        new RaftPeerName(settings.nodeId(), settings.directoryId()));
         forming =
-                new Forming(
+                new QuorumBootstrap(
                         settings,
                         own,
                         environment.connections(),
@@ -100,7 +100,7 @@ public final class ControllerNode implements AutoCloseable {
                         PortProbe.tcp(PROBE_AT_MOST),
                         settings.nodeId());
         services = new ArrayList<>(controller.services());
-        services.add(new QuorumServiceImpl(own, controller.quorum(), groupChanges));
+        services.add(new QuorumGrpcService(own, controller.quorum(), groupChanges));
     }
 
     /**
@@ -126,7 +126,7 @@ public final class ControllerNode implements AutoCloseable {
     }
 
     private void begin() throws ControllerStartException {
-        Optional<Formation> found = directory.open();
+        Optional<QuorumFormation> found = directory.open();
         if (found.isPresent()) {
             own.wrote(found.get().group());
             begin(found.get());
@@ -137,7 +137,7 @@ public final class ControllerNode implements AutoCloseable {
         }
     }
 
-    private void begin(Formation found) throws ControllerStartException {
+    private void begin(QuorumFormation found) throws ControllerStartException {
         if (found.stage() == Stage.REMOVED) {
             stayOut(found.clusterId());
         } else if (directory.knowsMembers(found)) {
@@ -147,7 +147,7 @@ public final class ControllerNode implements AutoCloseable {
         }
     }
 
-    private Formation formAlone() throws ControllerStartException {
+    private QuorumFormation formAlone() throws ControllerStartException {
         if (settings.clusterId().isPresent()) {
             throw new ControllerStartException(
                     "Raft's folder "
@@ -158,8 +158,8 @@ public final class ControllerNode implements AutoCloseable {
                             + ". Restore the folder. To start as a new node instead, empty the"
                             + " data.dir");
         }
-        Formation alone =
-                Formation.of(own.get().name(), List.of(own.get().self()), FeatureLevel.MAX);
+        QuorumFormation alone =
+                QuorumFormation.of(own.get().name(), List.of(own.get().self()), FeatureLevel.MAX);
         try {
             directory.store(alone);
         } catch (IOException e) {
@@ -174,7 +174,7 @@ public final class ControllerNode implements AutoCloseable {
      * Starts Raft. The formation is already stored, so the next start can continue after a crash at
      * any point here.
      */
-    private void startRaft(Formation formation, List<GroupPeer> known)
+    private void startRaft(QuorumFormation formation, List<QuorumVoter> known)
             throws ControllerStartException {
         try {
             environment.home().belongTo(formation.clusterId().toString());
@@ -185,18 +185,18 @@ public final class ControllerNode implements AutoCloseable {
                 new RaftStart(
                                 settings,
                                 directory,
-                                new MemberNews(
+                                new QuorumEventRelay(
                                         controller.events(), this::storeLevel, this::leaveGroup),
                                 environment.home())
                         .start(formation, known, environment.tls());
-        RemovalCheck removal =
-                new RemovalCheck(
+        QuorumRemovalCheck removal =
+                new QuorumRemovalCheck(
                         formation.self(), raft.clusterId(), environment.connections(), raft::leave);
-        MemberUpkeep upkeep =
-                new MemberUpkeep(
+        QuorumMemberMonitor upkeep =
+                new QuorumMemberMonitor(
                         raft,
                         removal,
-                        new SuccessorCheck(
+                        new SuccessorClusterCheck(
                                 raft.clusterId(), environment.connections(), environment.onDeath()),
                         environment.clock(),
                         threads.executors().probes(),
@@ -228,9 +228,9 @@ public final class ControllerNode implements AutoCloseable {
     }
 
     /** Receiver of the result of forming a group with others. */
-    private final class WhenFormed implements Forming.Outcome {
+    private final class WhenFormed implements QuorumBootstrap.Outcome {
         @Override
-        public void ready(Formation formation, List<GroupPeer> known) {
+        public void ready(QuorumFormation formation, List<QuorumVoter> known) {
             try {
                 startRaft(formation, known);
             } catch (ControllerStartException e) {
@@ -308,7 +308,7 @@ public final class ControllerNode implements AutoCloseable {
                 clusterId);
     }
 
-    private GroupChanges changes() {
+    private QuorumReconfiguration changes() {
         return member.orElseThrow().raft().changes();
     }
 

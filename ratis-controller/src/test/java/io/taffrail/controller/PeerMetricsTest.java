@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.controller.quorum.QuorumMember;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.model.cluster.DirectoryId;
 import java.util.List;
 import java.util.OptionalLong;
@@ -67,7 +67,7 @@ class PeerMetricsTest {
     private static QuorumMember member(int nodeId, long matchIndex, long sinceContactMs) {
         DirectoryId directory = new DirectoryId(new UUID(1, sinceContactMs));
         return new QuorumMember(
-                new PeerName(nodeId, directory),
+                new RaftPeerName(nodeId, directory),
                 "",
                 "",
                 true,

@@ -5,7 +5,7 @@ import io.taffrail.benchmark.SlowForceFileSystem;
 import io.taffrail.broker.node.Node;
 import io.taffrail.broker.node.NodeEnvironment;
 import io.taffrail.broker.node.config.NodeConfig;
-import io.taffrail.broker.state.directory.Machine;
+import io.taffrail.broker.state.directory.HostMachine;
 import io.taffrail.broker.transport.peer.NettyChannelFactory;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.model.Clock;
@@ -56,7 +56,7 @@ public final class SlowDiskNode {
                         NodeConfig.load(Optional.empty(), Map.of(), List.of(args)),
                         new NodeEnvironment(
                                 new SlowForceFileSystem(new NioFileSystem(), DELAY),
-                                Machine.LOCAL,
+                                HostMachine.LOCAL,
                                 Clock.SYSTEM,
                                 new NettyChannelFactory()),
                         death::complete);

@@ -17,8 +17,8 @@ import io.grpc.stub.ClientCalls;
 import io.taffrail.client.ClientSettings;
 import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailClient;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Traffic;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.ConnectionPurpose;
 import io.taffrail.gateway.Wire;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
@@ -109,8 +109,8 @@ final class Site implements AutoCloseable {
     }
 
     Channel channel(Credentials caller) {
-        Connection connection = keep(new Connection(settings(caller), Clock.SYSTEM));
-        return connection.channels().channel(node.api(), Traffic.CONTROL);
+        ClusterConnection connection = keep(new ClusterConnection(settings(caller), Clock.SYSTEM));
+        return connection.channels().channel(node.api(), ConnectionPurpose.CONTROL);
     }
 
     private ClientSettings settings(Credentials caller) {

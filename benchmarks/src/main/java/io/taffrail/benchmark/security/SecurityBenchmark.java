@@ -26,8 +26,8 @@ import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
+import io.taffrail.model.access.PrincipalRights;
 import io.taffrail.model.access.Quota;
-import io.taffrail.model.access.Rights;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.security.Abuse;
 import io.taffrail.node.security.SecuredNode;
@@ -191,7 +191,7 @@ public final class SecurityBenchmark {
      * cost nothing.
      */
     private void permissionCheck() {
-        Rights rights =
+        PrincipalRights rights =
                 AccessPolicy.EMPTY
                         .apply(
                                 AccessChange.add(

@@ -6,7 +6,7 @@ import io.taffrail.benchmark.Samples;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Producer;
 import io.taffrail.client.TaffrailClient;
-import io.taffrail.client.control.BackupCalls;
+import io.taffrail.client.control.BackupAdminCalls;
 import io.taffrail.client.control.ClusterRestore;
 import io.taffrail.cluster.ClusterOptions;
 import io.taffrail.cluster.tier.NumberedRecords;
@@ -135,7 +135,7 @@ final class DisasterPart {
     /** Returns the seconds until all partitions work. Then reads all records. */
     private double restore() throws Exception {
         try (TieredCluster cluster = site.start(ClusterOptions.combined(1), prefix, HEAP)) {
-            BackupCalls calls = cluster.backups();
+            BackupAdminCalls calls = cluster.backups();
             ClusterRestore request =
                     new ClusterRestore("", Optional.empty(), "", "", false, false, false);
             long start = System.nanoTime();

@@ -6,7 +6,7 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Producer;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.NewTopic;
-import io.taffrail.client.control.BackupCalls;
+import io.taffrail.client.control.BackupAdminCalls;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.cluster.ClusterProcesses;
 import io.taffrail.cluster.tier.NumberedRecords;
@@ -61,7 +61,7 @@ final class TieredCluster implements AutoCloseable {
         return tiers;
     }
 
-    BackupCalls backups() {
+    BackupAdminCalls backups() {
         return RemoteAdmin.of(patient.admin()).backups();
     }
 

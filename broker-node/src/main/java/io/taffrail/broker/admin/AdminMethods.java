@@ -10,7 +10,7 @@ import io.taffrail.api.internal.v1.SizeServiceGrpc;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.broker.admin.access.AccessMethods;
 import io.taffrail.broker.admin.cluster.AcceptLossMethod;
-import io.taffrail.broker.admin.cluster.BrokerChanges;
+import io.taffrail.broker.admin.cluster.BrokerChangeMethods;
 import io.taffrail.broker.admin.cluster.ClusterQueries;
 import io.taffrail.broker.admin.cluster.DecommissionMethod;
 import io.taffrail.broker.admin.cluster.DirectoryDescriptions;
@@ -24,23 +24,23 @@ import io.taffrail.broker.admin.health.DirectoryReport;
 import io.taffrail.broker.admin.health.StorageReports;
 import io.taffrail.broker.admin.requests.NodeFacts;
 import io.taffrail.broker.admin.requests.TopicDescriptions;
+import io.taffrail.broker.admin.topics.KeyReorderingCheck;
 import io.taffrail.broker.admin.topics.RecordDeletion;
-import io.taffrail.broker.admin.topics.ReorderingCheck;
-import io.taffrail.broker.admin.topics.TopicChanges;
+import io.taffrail.broker.admin.topics.TopicChangeMethods;
 import io.taffrail.broker.admin.topics.TopicDeletion;
 import io.taffrail.broker.admin.topics.TopicQueries;
 import io.taffrail.broker.admin.watch.WatchClusterMethod;
-import io.taffrail.broker.backups.restore.PointDeletion;
+import io.taffrail.broker.backups.restore.RecoveryPointDeletion;
 import io.taffrail.broker.backups.restore.RecoveryPointMethods;
-import io.taffrail.broker.backups.restore.RestoreMethod;
+import io.taffrail.broker.backups.restore.TierRestoreMethod;
 import io.taffrail.broker.backups.store.BackupAccess;
-import io.taffrail.broker.backups.store.StoreAdmission;
+import io.taffrail.broker.backups.store.ObjectStoreCheck;
 import io.taffrail.broker.backups.store.TierAccess;
 import io.taffrail.broker.records.forward.ForwardedCalls;
-import io.taffrail.broker.records.forward.Forwarding;
-import io.taffrail.broker.replication.api.Partitions;
-import io.taffrail.broker.state.metadata.ActiveController;
+import io.taffrail.broker.records.forward.RequestForwarder;
+import io.taffrail.broker.replication.api.PartitionLocator;
 import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.broker.state.metadata.ControllerRequests;
 import io.taffrail.broker.transport.connection.MethodDefinitions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -50,9 +50,9 @@ import java.util.function.Function;
 
 /** AdminService. Every method has a handler in a class of this package. */
 public final class AdminMethods {
-    private final TopicChanges changes;
+    private final TopicChangeMethods changes;
     private final TopicDeletion topicDeletion;
-    private final RestoreMethod restore;
+    private final TierRestoreMethod restore;
     private final TopicQueries topics;
     private final ClusterQueries cluster;
     private final QuorumMethods quorum;
@@ -62,11 +62,11 @@ public final class AdminMethods {
     private final ElectionMethod elections;
     private final AcceptLossMethod losses;
     private final DecommissionMethod decommission;
-    private final BrokerChanges brokers;
+    private final BrokerChangeMethods brokers;
     private final FeatureLevelMethod featureLevel;
     private final AccessMethods access;
     private final RecoveryPointMethods points;
-    private final PointDeletion pointDeletion;
+    private final RecoveryPointDeletion pointDeletion;
     private final WatchClusterMethod watchCluster;
     private final Executor executor;
 
@@ -76,9 +76,9 @@ public final class AdminMethods {
      */
     public AdminMethods(
             ClusterView view,
-            ActiveController controller,
-            Partitions partitions,
-            Forwarding forwarding,
+            ControllerRequests controller,
+            PartitionLocator partitions,
+            RequestForwarder forwarding,
             ProgressReports progress,
             DirectoryReport directories,
             StorageReports storage,
@@ -87,22 +87,22 @@ public final class AdminMethods {
             NodeFacts facts,
             ScheduledExecutorService executor) {
         TopicDescriptions descriptions = new TopicDescriptions(facts.topicDefaults());
-        StoreAdmission admission = new StoreAdmission(view, controller, tiers);
-        this.restore = new RestoreMethod(view, controller, admission, tiers, descriptions);
+        ObjectStoreCheck admission = new ObjectStoreCheck(view, controller, tiers);
+        this.restore = new TierRestoreMethod(view, controller, admission, tiers, descriptions);
         this.changes =
-                new TopicChanges(
+                new TopicChangeMethods(
                         view,
                         controller,
                         descriptions,
                         admission,
-                        new ReorderingCheck(view, progress, executor),
+                        new KeyReorderingCheck(view, progress, executor),
                         facts.largestBatchBytes());
         this.topicDeletion = new TopicDeletion(view, controller, tiers, backups, executor);
         this.topics = new TopicQueries(view, descriptions, progress);
         this.elections = new ElectionMethod(controller);
         this.losses = new AcceptLossMethod(view, controller, storage, executor);
         this.decommission = new DecommissionMethod(view, controller, progress);
-        this.brokers = new BrokerChanges(view, controller);
+        this.brokers = new BrokerChangeMethods(view, controller);
         this.featureLevel = new FeatureLevelMethod(view, controller);
         this.cluster =
                 new ClusterQueries(
@@ -118,7 +118,7 @@ public final class AdminMethods {
         this.points =
                 new RecoveryPointMethods(
                         view, controller, tiers, backups, access, sizes, facts.topicDefaults());
-        this.pointDeletion = new PointDeletion(view, controller);
+        this.pointDeletion = new RecoveryPointDeletion(view, controller);
         this.quorum = new QuorumMethods(controller);
         this.deletion = new RecordDeletion(view, partitions, forwarding, executor);
         this.executor = executor;

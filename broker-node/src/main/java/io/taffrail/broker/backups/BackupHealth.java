@@ -3,15 +3,15 @@ package io.taffrail.broker.backups;
 
 import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.HealthProblem;
-import io.taffrail.broker.backups.restore.LogFiller;
+import io.taffrail.broker.backups.restore.LogRestoreScheduler;
 import io.taffrail.broker.backups.take.BackupEnvironment;
 import io.taffrail.broker.backups.take.BackupExpiry;
 import io.taffrail.broker.backups.take.BackupRunner;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.tier.BackupChange;
+import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.model.tier.BackupPoint;
-import io.taffrail.model.tier.Backups;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -25,14 +25,14 @@ public final class BackupHealth {
     private final BackupEnvironment environment;
     private final BackupRunner runner;
     private final BackupExpiry expiry;
-    private final LogFiller filler;
+    private final LogRestoreScheduler filler;
     private volatile long wantedSinceMs = NEVER;
 
     BackupHealth(
             BackupEnvironment environment,
             BackupRunner runner,
             BackupExpiry expiry,
-            LogFiller filler) {
+            LogRestoreScheduler filler) {
         this.environment = environment;
         this.runner = runner;
         this.expiry = expiry;
@@ -56,7 +56,7 @@ public final class BackupHealth {
      * off.
      */
     public Optional<Duration> age() {
-        Backups backups = environment.image().tiers().backups();
+        BackupMetadata backups = environment.image().tiers().backups();
         long sinceMs =
                 backups.newest()
                         .map(BackupPoint::timeMs)
@@ -70,7 +70,7 @@ public final class BackupHealth {
     }
 
     /** Returns the restored point of a take-over that takes no regular ones. */
-    private Optional<BackupChange.Origin> onlyOrigin(Backups backups) {
+    private Optional<BackupChange.Origin> onlyOrigin(BackupMetadata backups) {
         return backups.origin()
                 .filter(origin ->
                         !origin.isRehearsal()
@@ -80,7 +80,7 @@ public final class BackupHealth {
 
     public List<HealthProblem> problems() {
         MetadataImage image = environment.image();
-        List<LogFiller.Failure> failures = filler.failures();
+        List<LogRestoreScheduler.Failure> failures = filler.failures();
         return Stream.of(
                         failedFill(
                                 failures,
@@ -99,8 +99,11 @@ public final class BackupHealth {
     }
 
     private Optional<HealthProblem> failedFill(
-            List<LogFiller.Failure> all, boolean isDamage, HealthKind kind, String advice) {
-        List<LogFiller.Failure> failures =
+            List<LogRestoreScheduler.Failure> all,
+            boolean isDamage,
+            HealthKind kind,
+            String advice) {
+        List<LogRestoreScheduler.Failure> failures =
                 all.stream().filter(each -> each.isDamage() == isDamage).toList();
         return failures.stream()
                 .findFirst()
@@ -119,7 +122,7 @@ public final class BackupHealth {
     }
 
     private Optional<HealthProblem> incompleteRestore(MetadataImage image) {
-        Backups backups = image.tiers().backups();
+        BackupMetadata backups = image.tiers().backups();
         if (!environment.isRunnerIn(image)
                 || (!backups.isCreating() && backups.unfilled().isEmpty())) {
             return Optional.empty();
@@ -164,7 +167,7 @@ public final class BackupHealth {
 
     public List<HealthProblem> notices() {
         MetadataImage image = environment.image();
-        Backups backups = image.tiers().backups();
+        BackupMetadata backups = image.tiers().backups();
         if (!environment.isRunnerIn(image)) {
             return outvoted(image).stream().toList();
         }
@@ -181,7 +184,7 @@ public final class BackupHealth {
     }
 
     private Optional<HealthProblem> failure(MetadataImage image) {
-        Backups backups = image.tiers().backups();
+        BackupMetadata backups = image.tiers().backups();
         return runner.obstacle()
                 .lasting()
                 .filter(any -> oldPoint(image).isEmpty() && incompleteRestore(image).isEmpty())
@@ -197,7 +200,7 @@ public final class BackupHealth {
                                                 "the cluster cannot delete expired backups", why)));
     }
 
-    private Optional<HealthProblem> loss(Backups backups) {
+    private Optional<HealthProblem> loss(BackupMetadata backups) {
         return expiry.loss()
                 .filter(loss -> backups.points().containsKey(loss.point().number()))
                 .map(loss ->
@@ -207,7 +210,7 @@ public final class BackupHealth {
                                 "later points copy their records again. Check that no lifecycle rule or other program deletes objects. 'taffrail backup verify' shows what a point lacks"));
     }
 
-    private Optional<HealthProblem> turnedOff(Backups backups) {
+    private Optional<HealthProblem> turnedOff(BackupMetadata backups) {
         return backups.newest()
                 .or(() -> onlyOrigin(backups).map(BackupChange.Origin::point))
                 .filter(any -> environment.settings().interval().isEmpty())
@@ -225,7 +228,7 @@ public final class BackupHealth {
         long ownMs = environment.settings().retention().toMillis();
         long registeredMs =
                 image.broker(brokerId).map(BrokerEntry::registerTimeMs).orElse(Long.MAX_VALUE);
-        Backups backups = image.tiers().backups();
+        BackupMetadata backups = image.tiers().backups();
         return backups.newest()
                 .map(point -> backups.points().get(point.number()))
                 .filter(newest -> newest.beganMs() > registeredMs)

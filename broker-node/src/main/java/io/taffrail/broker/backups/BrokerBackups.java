@@ -12,20 +12,20 @@ import io.taffrail.api.internal.v1.BackupLeaderships;
 import io.taffrail.api.internal.v1.BackupServiceGrpc;
 import io.taffrail.api.internal.v1.TakePointRequest;
 import io.taffrail.api.internal.v1.TakePointResponse;
-import io.taffrail.broker.backups.restore.LogFiller;
-import io.taffrail.broker.backups.restore.PointReaders;
-import io.taffrail.broker.backups.take.BackupCalls;
+import io.taffrail.broker.backups.restore.GroupAndQueueLoader;
+import io.taffrail.broker.backups.restore.LogRestoreScheduler;
 import io.taffrail.broker.backups.take.BackupEnvironment;
 import io.taffrail.broker.backups.take.BackupExpiry;
+import io.taffrail.broker.backups.take.BackupFailedException;
 import io.taffrail.broker.backups.take.BackupMethods;
 import io.taffrail.broker.backups.take.BackupRunner;
-import io.taffrail.broker.backups.take.Obstacle;
-import io.taffrail.broker.backups.take.PointClock;
-import io.taffrail.broker.backups.take.PointContents;
+import io.taffrail.broker.backups.take.BackupServiceClient;
+import io.taffrail.broker.backups.take.RecoveryPointClock;
+import io.taffrail.broker.backups.take.RecoveryPointContents;
 import io.taffrail.broker.backups.take.TopicSeals;
 import io.taffrail.broker.coordinator.GroupCoordinators;
-import io.taffrail.broker.records.forward.Forwarding;
-import io.taffrail.broker.replication.Replicas;
+import io.taffrail.broker.records.forward.RequestForwarder;
+import io.taffrail.broker.replication.ReplicaSupervisor;
 import io.taffrail.broker.replication.api.CommitHold;
 import io.taffrail.broker.replication.tier.TierEnvironment;
 import io.taffrail.broker.transport.connection.MethodDefinitions;
@@ -34,8 +34,8 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.model.tier.BackupPoint;
-import io.taffrail.model.tier.Backups;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -57,14 +57,14 @@ public final class BrokerBackups implements AutoCloseable {
 
     private final BackupEnvironment environment;
     private final TierEnvironment node;
-    private final Replicas replicas;
-    private final Forwarding forwarding;
+    private final ReplicaSupervisor replicas;
+    private final RequestForwarder forwarding;
     private final BackupMethods methods;
     private final BackupRunner runner;
     private final BackupExpiry expiry;
     private final BackupHealth health;
     private final TopicSeals seals;
-    private final PointReaders readers;
+    private final GroupAndQueueLoader readers;
     private ScheduledFuture<?> ticks; // guarded by this; null until they are needed
     private boolean closed; // guarded by this
     private volatile boolean isReporting;
@@ -75,10 +75,10 @@ public final class BrokerBackups implements AutoCloseable {
      */
     public BrokerBackups(
             BackupEnvironment environment,
-            Replicas replicas,
+            ReplicaSupervisor replicas,
             CommitHold hold,
-            LogFiller filler,
-            Forwarding forwarding,
+            LogRestoreScheduler filler,
+            RequestForwarder forwarding,
             GroupCoordinators coordinators,
             Function<Boolean, CompletableFuture<Void>> admission) {
         this.environment = environment;
@@ -86,15 +86,15 @@ public final class BrokerBackups implements AutoCloseable {
         this.replicas = replicas;
         this.forwarding = forwarding;
         this.seals = new TopicSeals(environment, hold, forwarding);
-        this.readers = new PointReaders(environment, coordinators, forwarding);
+        this.readers = new GroupAndQueueLoader(environment, coordinators, forwarding);
         this.methods = new BackupMethods(environment, replicas, hold);
-        PointClock clock =
-                new PointClock(node.clock(), node.retentionClock(), environment.settings());
+        RecoveryPointClock clock =
+                new RecoveryPointClock(node.clock(), node.retentionClock(), environment.settings());
         this.expiry = new BackupExpiry(environment, clock);
         this.runner =
                 new BackupRunner(
                         environment,
-                        new BackupCalls(node.brokerId(), forwarding, methods),
+                        new BackupServiceClient(node.brokerId(), forwarding, methods),
                         clock,
                         admission,
                         expiry::missing);
@@ -107,7 +107,7 @@ public final class BrokerBackups implements AutoCloseable {
                 node.cluster()
                         .subscribe(image -> {
                             if (environment.settings().interval().isPresent()
-                                    || !image.tiers().backups().equals(Backups.EMPTY)) {
+                                    || !image.tiers().backups().equals(BackupMetadata.EMPTY)) {
                                 startTicks();
                             }
                         });
@@ -156,7 +156,7 @@ public final class BrokerBackups implements AutoCloseable {
                                                                 range.endOffset()))
                                         .ifPresent(leader ->
                                                 filled.addLeaderships(
-                                                        PointContents.leadership(
+                                                        RecoveryPointContents.leadership(
                                                                 topicId,
                                                                 partition,
                                                                 leader.leaderEpoch())))));
@@ -189,7 +189,7 @@ public final class BrokerBackups implements AutoCloseable {
                                 LogFailure.of(
                                         LogError.INVALID_CONFIG,
                                         "cannot take a recovery point: "
-                                                + Obstacle.describe(thrown)));
+                                                + BackupFailedException.describe(thrown)));
                     }
                     return BackupTranslator.toModel(answer.getPoint());
                 });
@@ -227,7 +227,7 @@ public final class BrokerBackups implements AutoCloseable {
                                 .thenCompose(handler)
                                 .exceptionally(thrown -> {
                                     throw Status.FAILED_PRECONDITION
-                                            .withDescription(Obstacle.describe(thrown))
+                                            .withDescription(BackupFailedException.describe(thrown))
                                             .asRuntimeException();
                                 }));
     }
@@ -236,7 +236,7 @@ public final class BrokerBackups implements AutoCloseable {
         return seals;
     }
 
-    public PointReaders readers() {
+    public GroupAndQueueLoader readers() {
         return readers;
     }
 

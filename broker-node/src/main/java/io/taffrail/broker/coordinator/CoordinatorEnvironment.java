@@ -4,7 +4,7 @@ package io.taffrail.broker.coordinator;
 import io.taffrail.broker.coordinator.decide.CoordinatorRules;
 import io.taffrail.broker.coordinator.state.GroupTimeouts;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.transactions.parts.ShareLeaders;
+import io.taffrail.broker.transactions.parts.TransactionPartRouter;
 import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
@@ -27,9 +27,9 @@ public record CoordinatorEnvironment(
         Executor readers,
         CoordinatorTime time,
         ClusterView cluster,
-        StartOffsets starts,
-        LogViews views,
-        ShareLeaders shares,
+        StartOffsetFinder starts,
+        PositionLogLookup views,
+        TransactionPartRouter shares,
         WriterAccess writers,
         GroupCounts counts,
         GroupMemory memory,

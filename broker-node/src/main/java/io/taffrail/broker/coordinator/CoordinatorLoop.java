@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.logstore.AppendResult;
@@ -52,9 +52,9 @@ public final class CoordinatorLoop {
     private final CoordinatorEnvironment environment;
     private final CoordinatorTime time;
     private final AtomicBoolean progressQueued = new AtomicBoolean();
-    private final Outbox outbox = new Outbox();
+    private final CoordinatorOutbox outbox = new CoordinatorOutbox();
     private final Deque<Part> parts = new ArrayDeque<>(); // the next to decide is first
-    private Subscription progress = () -> {};
+    private ListenerRegistration progress = () -> {};
     private long endOffset;
     private boolean turnQueued;
     private boolean writing; // on another thread

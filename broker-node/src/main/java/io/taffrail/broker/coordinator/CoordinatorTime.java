@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
+import io.taffrail.broker.coordinator.state.DecisionTime;
 import io.taffrail.broker.coordinator.state.GroupTimeouts;
-import io.taffrail.broker.coordinator.state.Moment;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.model.Clock;
 import java.time.Duration;
@@ -35,9 +35,9 @@ public final class CoordinatorTime {
         return fork;
     }
 
-    Moment now() {
+    DecisionTime now() {
         long expiryClockMs = wallClock.nowMs(Duration.ofMillis(GroupTimeouts.DEFAULT.expiryMs()));
-        return new Moment(ms(), clock.wallMs(), OptionalLong.of(expiryClockMs));
+        return new DecisionTime(ms(), clock.wallMs(), OptionalLong.of(expiryClockMs));
     }
 
     /** Returns the milliseconds that count for timeouts. */

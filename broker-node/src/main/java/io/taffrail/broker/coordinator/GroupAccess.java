@@ -24,7 +24,7 @@ public interface GroupAccess {
      * @param listener receives the coordinator's messages
      * @param callbacks runs the calls of {@code listener}; must run one task at a time, in order
      */
-    MemberLink join(JoinRequest first, Caller caller, Listener listener, Executor callbacks);
+    MemberLink join(JoinRequest first, MemberClient caller, Listener listener, Executor callbacks);
 
     /**
      * Stores positions of a group. Completes once they are committed. Fails with a {@link

@@ -8,18 +8,18 @@ import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.broker.coordinator.GroupAccess.MemberLink;
 import io.taffrail.broker.coordinator.GroupMemory.Lease;
 import io.taffrail.broker.coordinator.decide.CoordinatorRules;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
+import io.taffrail.broker.coordinator.state.CoordinatorResult;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Decision;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.DecisionTime;
 import io.taffrail.broker.coordinator.state.GroupLimits;
 import io.taffrail.broker.coordinator.state.GroupRecord;
-import io.taffrail.broker.coordinator.state.Moment;
+import io.taffrail.broker.coordinator.state.KafkaTransactionEvent;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Reply;
-import io.taffrail.broker.coordinator.state.StageEvent;
 import io.taffrail.broker.coordinator.state.StartQuery;
-import io.taffrail.broker.coordinator.state.WriterShare;
-import io.taffrail.broker.groups.decide.Expiry;
+import io.taffrail.broker.coordinator.state.WriterTransactionPart;
+import io.taffrail.broker.groups.decide.OffsetExpiryDecisions;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.ProducedBatch;
@@ -61,11 +61,11 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
     private final Deque<WaitingEvent> waiting = new ArrayDeque<>();
 
     private final PositionReview review;
-    private final PendingMarkers markers;
-    private final MarkerWaits markerWaits = new MarkerWaits();
-    private final StagedEndings endings;
-    private final PendingInquiries inquiries;
-    private final ExpiryWatch expiry;
+    private final TransactionMarkerSender markers;
+    private final TransactionMarkerWaits markerWaits = new TransactionMarkerWaits();
+    private final KafkaTransactionMarkerSender endings;
+    private final PendingOffsetInquiries inquiries;
+    private final CoordinatorDowntimeTracker expiry;
     private final GroupReads reads;
 
     private volatile CoordinatorState state; // other threads only look up the principals of writers
@@ -94,17 +94,17 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         this.environment = environment;
         this.time = loop.time();
         this.review = new PositionReview(state, environment, this::add);
-        this.markers = new PendingMarkers(environment);
-        this.endings = new StagedEndings(this, environment);
-        this.inquiries = new PendingInquiries(environment, this::add);
-        this.expiry = new ExpiryWatch(writtenMs, time.now());
+        this.markers = new TransactionMarkerSender(environment);
+        this.endings = new KafkaTransactionMarkerSender(this, environment);
+        this.inquiries = new PendingOffsetInquiries(environment, this::add);
+        this.expiry = new CoordinatorDowntimeTracker(writtenMs, time.now());
         this.reads = new GroupReads(loop, environment, this::state, markerWaits);
     }
 
     /** Begins to follow the high watermark. Called once, on the coordinators' thread. */
     void start() {
         environment.memory().add(state);
-        markOnceCommitted(PendingMarkers.of(state.table().writers()));
+        markOnceCommitted(TransactionMarkerSender.of(state.table().writers()));
         state.table().writers().all().forEach(endings::note);
         loop.start(List.of(this, queues));
     }
@@ -116,8 +116,8 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
     // Requests
 
     /** Decides about an event. The future completes with the reply, and never fails. */
-    public CompletableFuture<Reply> ask(Event event) {
-        CompletableFuture<Reply> reply = new CompletableFuture<>();
+    public CompletableFuture<CoordinatorReply> ask(CoordinatorEvent event) {
+        CompletableFuture<CoordinatorReply> reply = new CompletableFuture<>();
         environment.run(
                 () -> add(new WaitingEvent(event, Optional.of(reply::complete), Optional.empty())));
         return reply;
@@ -130,7 +130,7 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
                     if (hasEnded()) { // it has forgotten its queues
                         throw StatusTranslator.toException(loop.ended().orElseThrow());
                     }
-                    return HoldAnswers.answer(this, request);
+                    return RetentionHoldAnswers.answer(this, request);
                 },
                 environment::run);
     }
@@ -140,7 +140,7 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
     }
 
     /** Like {@link #ask}, but first gathers the reports for the markers (K4). */
-    public CompletableFuture<Reply> end(StageEvent.End event) {
+    public CompletableFuture<CoordinatorReply> end(KafkaTransactionEvent.End event) {
         return CompletableFuture.completedFuture(event)
                 .thenComposeAsync(endings::end, environment::run);
     }
@@ -150,14 +150,14 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
      *
      * @param first request whose {@code open} has the member's id
      */
-    public MemberLink join(JoinRequest first, Caller caller, MemberStream stream) {
+    public MemberLink join(JoinRequest first, MemberClient caller, MemberStream stream) {
         return members.join(first, caller, stream);
     }
 
     // Events, on the coordinators' thread
 
     void follow(MetadataImage image, boolean confirmed) {
-        add(new Event.MetadataChanged(image, confirmed));
+        add(new CoordinatorEvent.MetadataChanged(image, confirmed));
         loop.runHere(() -> queues.follow(image, confirmed));
     }
 
@@ -182,19 +182,19 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
     }
 
     @Override
-    public Optional<LogFailure> refusalOf(Event event) {
+    public Optional<LogFailure> refusalOf(CoordinatorEvent event) {
         return loop.ended()
                 .or(this::overload)
                 .or(() -> event.namedGroup().flatMap(this::refusalOfName));
     }
 
     /** Adds an event that no caller waits for. Called on the coordinators' thread. */
-    void add(Event event) {
+    void add(CoordinatorEvent event) {
         add(new WaitingEvent(event, Optional.empty(), Optional.empty()));
     }
 
     /** Adds an event that comes again later, so that it is dropped if the log refuses it. */
-    void addUnlessBusy(Event event) {
+    void addUnlessBusy(CoordinatorEvent event) {
         add(new WaitingEvent(event, Optional.of(reply -> {}), Optional.empty()));
     }
 
@@ -245,17 +245,17 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
                 || !state.rosters().isEmpty()
                 || !state.renewals().isEmpty()
                 || nowMs >= state.cleanUpMs()) {
-            waiting.removeIf(task -> task.event() instanceof Event.Tick);
-            add(new Event.Tick());
+            waiting.removeIf(task -> task.event() instanceof CoordinatorEvent.Tick);
+            add(new CoordinatorEvent.Tick());
         }
     }
 
     /**
-     * Puts {@link Event.Running} before all other events. It has a caller, so that it is dropped if
-     * the log refuses it, and does not hold up decisions that write nothing.
+     * Puts {@link CoordinatorEvent.Running} before all other events. It has a caller, so that it is
+     * dropped if the log refuses it, and does not hold up decisions that write nothing.
      */
-    private void putFirst(Event running) {
-        waiting.removeIf(task -> task.event() instanceof Event.Running);
+    private void putFirst(CoordinatorEvent running) {
+        waiting.removeIf(task -> task.event() instanceof CoordinatorEvent.Running);
         waiting.addFirst(new WaitingEvent(running, Optional.of(reply -> {}), Optional.empty()));
     }
 
@@ -276,8 +276,8 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
     /** Decides about the first {@code count} events that wait. */
     private void decide(int count) {
         List<WaitingEvent> tasks = waiting.stream().limit(count).toList();
-        Moment now = time.now();
-        Decision decision =
+        DecisionTime now = time.now();
+        CoordinatorResult decision =
                 environment
                         .rules()
                         .decide(
@@ -287,8 +287,9 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
                                 environment.timeouts(),
                                 environment.memory().roomFor(state));
         List<ProducedBatch> batches = GroupLog.batches(decision.records(), now.wallMs());
-        Optional<Event> running = batches.isEmpty() ? Optional.empty() : expiry.beforeWrite(now);
-        if (running.isPresent() && !(tasks.get(0).event() instanceof Event.Running)) {
+        Optional<CoordinatorEvent> running =
+                batches.isEmpty() ? Optional.empty() : expiry.beforeWrite(now);
+        if (running.isPresent() && !(tasks.get(0).event() instanceof CoordinatorEvent.Running)) {
             putFirst(running.get());
             return;
         }
@@ -296,7 +297,7 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
             decide(count / 2);
             return;
         }
-        if (batches.size() > 1 && tasks.get(0).event() instanceof Event.Transact) { // T5
+        if (batches.size() > 1 && tasks.get(0).event() instanceof CoordinatorEvent.Transact) { // T5
             waiting.remove()
                     .refuse(
                             LogFailure.of(
@@ -316,7 +317,10 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
     }
 
     private void onWritten(
-            List<WaitingEvent> tasks, Decision decision, Moment now, Optional<LogFailure> refusal) {
+            List<WaitingEvent> tasks,
+            CoordinatorResult decision,
+            DecisionTime now,
+            Optional<LogFailure> refusal) {
         growth.ifPresent(Lease::end);
         growth = Optional.empty();
         if (refusal.isPresent()) {
@@ -326,15 +330,15 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         }
     }
 
-    private void accept(List<WaitingEvent> tasks, Decision decision, Moment now) {
+    private void accept(List<WaitingEvent> tasks, CoordinatorResult decision, DecisionTime now) {
         expiry.accepted(tasks.get(0).event(), decision, now);
         review.decided(state.table(), decision);
-        markOnceCommitted(PendingMarkers.addedBy(decision, state.table().writers()));
+        markOnceCommitted(TransactionMarkerSender.addedBy(decision, state.table().writers()));
         environment.memory().replace(state, decision.next());
         if (decision.next().cleanUpMs() != state.cleanUpMs()) {
             warnIfGroupsWait(decision.next());
             findLogStarts(
-                    Expiry.overdue(
+                    OffsetExpiryDecisions.overdue(
                             decision.next(),
                             now,
                             environment.timeouts(),
@@ -351,31 +355,31 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         decision.messages().forEach(message -> loop.sendLater(() -> members.send(message)));
         holdUntilSent(tasks, decision);
         for (int i = 0; i < tasks.size(); i++) {
-            Reply reply = decision.replies().get(i);
+            CoordinatorReply reply = decision.replies().get(i);
             tasks.get(i)
                     .caller()
                     .ifPresent(caller ->
                             loop.answerLater(
                                     now.ms(),
                                     () -> caller.accept(reply),
-                                    why -> caller.accept(new Reply.Refused(why))));
+                                    why -> caller.accept(new CoordinatorReply.Refused(why))));
         }
         deciding = List.of();
         decision.queries().forEach(this::findStarts);
         loop.sendCommitted();
     }
 
-    private void markOnceCommitted(List<WriterShare> shares) {
+    private void markOnceCommitted(List<WriterTransactionPart> shares) {
         if (!shares.isEmpty()) {
             loop.sendLater(() -> markers.send(shares));
         }
     }
 
     /** Counts the requests of members and the messages to them until the outbox has sent these. */
-    private void holdUntilSent(List<WaitingEvent> tasks, Decision decision) {
+    private void holdUntilSent(List<WaitingEvent> tasks, CoordinatorResult decision) {
         for (WaitingEvent task : tasks) {
             task.lease().ifPresent(loop::endLater);
-            if (task.event() instanceof Event.Heard heard) {
+            if (task.event() instanceof CoordinatorEvent.Heard heard) {
                 members.onDecided(heard.stream());
             }
         }
@@ -426,7 +430,7 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
                             .views()
                             .logStarts(partitions)
                             .thenAcceptAsync(
-                                    starts -> addUnlessBusy(new Event.LogStarts(starts)),
+                                    starts -> addUnlessBusy(new CoordinatorEvent.LogStarts(starts)),
                                     environment::run);
         }
     }
@@ -440,7 +444,7 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
                         .thenAccept(found ->
                                 environment.run(() -> {
                                     lease.end();
-                                    add(new Event.StartsFound(query, found));
+                                    add(new CoordinatorEvent.StartsFound(query, found));
                                 }));
     }
 

@@ -2,12 +2,12 @@
 package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.StatusTranslator;
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
 import io.taffrail.broker.coordinator.state.GroupTable;
 import io.taffrail.broker.replication.api.PartitionLeader;
+import io.taffrail.broker.replication.api.PartitionLocator;
 import io.taffrail.broker.replication.api.PartitionLookup;
-import io.taffrail.broker.replication.api.Partitions;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
@@ -47,7 +47,7 @@ public final class GroupCoordinators {
 
     private final int brokerId;
     private final GroupTopic topic;
-    private final Partitions partitions;
+    private final PartitionLocator partitions;
     private final CoordinatorEnvironment environment;
     private final Map<Integer, Place> places = new TreeMap<>(); // by partition
     private MetadataImage image = MetadataImage.EMPTY;
@@ -76,7 +76,7 @@ public final class GroupCoordinators {
     public GroupCoordinators(
             int brokerId,
             GroupTopic topic,
-            Partitions partitions,
+            PartitionLocator partitions,
             CoordinatorEnvironment environment) {
         this.brokerId = brokerId;
         this.topic = topic;
@@ -142,18 +142,22 @@ public final class GroupCoordinators {
     }
 
     /** Returns the readers of a topic in a partition of a recovery point. Blocks. */
-    public FormerReaders readersIn(
-            TopicPartition partition, FormerReaders.Entries log, TopicId formerId)
+    public RestoredGroupsAndQueues readersIn(
+            TopicPartition partition, RestoredGroupsAndQueues.Entries log, TopicId formerId)
             throws IOException {
-        return FormerReaders.read(partition, log, formerId, environment.queues().get());
+        return RestoredGroupsAndQueues.read(partition, log, formerId, environment.queues().get());
     }
 
     /**
      * Restores readers at a coordinator of this broker, for the topic that the metadata awaits
-     * (B22). Completes as {@link FormerReaders#restore} does. From any thread.
+     * (B22). Completes as {@link RestoredGroupsAndQueues#restore} does. From any thread.
      */
     public CompletableFuture<List<String>> restore(
-            int partition, FormerReaders readers, String name, TopicId topicId, boolean isEarlier) {
+            int partition,
+            RestoredGroupsAndQueues readers,
+            String name,
+            TopicId topicId,
+            boolean isEarlier) {
         return environment
                 .cluster()
                 .confirmed(CONFIRMATION)
@@ -239,7 +243,7 @@ public final class GroupCoordinators {
     private final class Beginning {
         private final Place place;
         private final PartitionLeader leader;
-        private Subscription progress = () -> {};
+        private ListenerRegistration progress = () -> {};
         private boolean reading;
 
         Beginning(Place place) {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
+import io.taffrail.broker.coordinator.state.CoordinatorResult;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Decision;
-import io.taffrail.broker.coordinator.state.Message;
-import io.taffrail.broker.coordinator.state.Reply;
+import io.taffrail.broker.coordinator.state.MemberMessage;
 import java.util.Optional;
 import java.util.concurrent.atomic.LongAdder;
 
@@ -19,11 +19,11 @@ public record GroupCounts(LongAdder commits, LongAdder rebalances) {
         this(new LongAdder(), new LongAdder());
     }
 
-    void add(Decision decision) {
+    void add(CoordinatorResult decision) {
         long commits =
                 decision.replies().stream()
-                        .filter(reply -> reply instanceof Reply.Committed)
-                        .flatMap(reply -> ((Reply.Committed) reply).results().stream())
+                        .filter(reply -> reply instanceof CoordinatorReply.Committed)
+                        .flatMap(reply -> ((CoordinatorReply.Committed) reply).results().stream())
                         .filter(Optional::isEmpty)
                         .count();
         this.commits.add(commits);
@@ -33,14 +33,14 @@ public record GroupCounts(LongAdder commits, LongAdder rebalances) {
                         .flatMap(message ->
                                 Optional.ofNullable(decision.next().seats().get(message.stream()))
                                         .stream())
-                        .map(CoordinatorState.Seat::groupId)
+                        .map(CoordinatorState.StreamOwner::groupId)
                         .distinct()
                         .count();
         this.rebalances.add(rebalances);
     }
 
-    private static boolean movesPartitions(Message message) {
-        return message instanceof Message.Changed changed
+    private static boolean movesPartitions(MemberMessage message) {
+        return message instanceof MemberMessage.Changed changed
                 && !(changed.revoked().isEmpty() && changed.assigned().isEmpty());
     }
 }

@@ -2,10 +2,10 @@
 package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.broker.coordinator.state.CoordinatorMemoryBudget;
+import io.taffrail.broker.coordinator.state.CoordinatorResult;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Decision;
 import io.taffrail.broker.coordinator.state.GroupLimits;
-import io.taffrail.broker.coordinator.state.Room;
 import io.taffrail.broker.coordinator.state.StartQuery;
 import io.taffrail.model.LogFailure;
 import java.util.List;
@@ -75,7 +75,7 @@ public final class GroupMemory {
      * Sets memory aside for a decision while it is written, because other coordinators decide
      * meanwhile.
      */
-    Lease reserve(CoordinatorState before, Decision decision) {
+    Lease reserve(CoordinatorState before, CoordinatorResult decision) {
         long stored =
                 decision.next().table().bytes()
                         - before.table().bytes()
@@ -97,8 +97,8 @@ public final class GroupMemory {
     }
 
     /** Returns the room for a decision about a state that was added. */
-    synchronized Room roomFor(CoordinatorState state) {
-        return new Room(
+    synchronized CoordinatorMemoryBudget roomFor(CoordinatorState state) {
+        return new CoordinatorMemoryBudget(
                 limits,
                 storedBytes - state.table().bytes(),
                 memberBytes - state.memberBytes(),

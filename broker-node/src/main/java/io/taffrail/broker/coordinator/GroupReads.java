@@ -4,7 +4,7 @@ package io.taffrail.broker.coordinator;
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Principals;
+import io.taffrail.broker.coordinator.state.MemberPrincipalDecisions;
 import io.taffrail.broker.coordinator.state.WriterTable;
 import io.taffrail.model.LogFailure;
 import java.util.List;
@@ -19,13 +19,13 @@ public final class GroupReads {
     private final CoordinatorLoop loop;
     private final CoordinatorEnvironment environment;
     private final Supplier<CoordinatorState> state;
-    private final MarkerWaits markerWaits;
+    private final TransactionMarkerWaits markerWaits;
 
     GroupReads(
             CoordinatorLoop loop,
             CoordinatorEnvironment environment,
             Supplier<CoordinatorState> state,
-            MarkerWaits markerWaits) {
+            TransactionMarkerWaits markerWaits) {
         this.loop = loop;
         this.environment = environment;
         this.state = state;
@@ -37,7 +37,7 @@ public final class GroupReads {
      * hash fits two (G17).
      */
     public boolean isForeignWriter(long writerId, Optional<String> principal) {
-        return Principals.differ(
+        return MemberPrincipalDecisions.differ(
                 principal,
                 state.get()
                         .table()

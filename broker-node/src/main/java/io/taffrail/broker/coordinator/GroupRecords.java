@@ -12,17 +12,17 @@ import io.taffrail.api.internal.v1.StoredLease;
 import io.taffrail.api.internal.v1.StoredPending;
 import io.taffrail.api.internal.v1.StoredWriter;
 import io.taffrail.api.internal.v1.TombstoneCare;
-import io.taffrail.broker.coordinator.state.Claim;
 import io.taffrail.broker.coordinator.state.GroupEntry;
+import io.taffrail.broker.coordinator.state.GroupHistoryEntry;
 import io.taffrail.broker.coordinator.state.GroupLease;
-import io.taffrail.broker.coordinator.state.GroupPast;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
 import io.taffrail.broker.coordinator.state.GroupRecord;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Tombstones;
+import io.taffrail.broker.coordinator.state.TombstoneHoldDecisions;
 import io.taffrail.broker.coordinator.state.UnknownFields;
 import io.taffrail.broker.coordinator.state.WriterEntry;
-import io.taffrail.broker.coordinator.state.WriterTerms;
-import io.taffrail.broker.transactions.parts.ShareTranslator;
+import io.taffrail.broker.coordinator.state.WriterOptions;
+import io.taffrail.broker.transactions.parts.TransactionPartTranslator;
 import io.taffrail.model.TopicId;
 import java.nio.ByteBuffer;
 import java.util.List;
@@ -94,7 +94,7 @@ final class GroupRecords {
     static byte[] value(GroupRecord record) {
         if (record instanceof GroupRecord.OfPending pending) {
             return pending.value()
-                    .map(value -> StagedRecords.stored(value).toByteArray())
+                    .map(value -> KafkaTransactionRecords.stored(value).toByteArray())
                     .orElse(null);
         }
         if (record instanceof GroupRecord.OfWriter writer) {
@@ -109,9 +109,9 @@ final class GroupRecords {
     }
 
     private static StoredWriter stored(WriterEntry writer) {
-        WriterTerms terms = writer.terms();
+        WriterOptions terms = writer.terms();
         StoredWriter.Builder stored = StoredWriter.newBuilder();
-        writer.stage().map(StagedRecords::stored).ifPresent(stored::setStage);
+        writer.stage().map(KafkaTransactionRecords::stored).ifPresent(stored::setStage);
         return stored.setGroupId(terms.groupId())
                 .setName(terms.name())
                 .setReplaces(terms.replaces())
@@ -123,7 +123,8 @@ final class GroupRecords {
                 .setDigest(writer.digest())
                 .setClosedCause(writer.closedCause().orElse(""))
                 .setUsedTimeMs(writer.usedTimeMs())
-                .addAllUnmarked(writer.unmarked().stream().map(ShareTranslator::toProto).toList())
+                .addAllUnmarked(
+                        writer.unmarked().stream().map(TransactionPartTranslator::toProto).toList())
                 .setUnknownFields(KeptFields.of(writer.unknown()))
                 .build();
     }
@@ -159,7 +160,7 @@ final class GroupRecords {
                 .build();
     }
 
-    private static StoredClaim stored(Claim claim) {
+    private static StoredClaim stored(GroupPartitionEntry claim) {
         StoredClaim.Builder stored =
                 StoredClaim.newBuilder()
                         .setOwner(claim.owner().orElse(""))
@@ -220,7 +221,7 @@ final class GroupRecords {
                             value.isEmpty()
                                     ? Optional.empty()
                                     : Optional.of(
-                                            StagedRecords.pending(
+                                            KafkaTransactionRecords.pending(
                                                     StoredPending.parseFrom(value.get())))));
         }
         if (kind == PARTITION && rest.remaining() > TopicId.BYTES + Integer.BYTES) {
@@ -258,8 +259,8 @@ final class GroupRecords {
                 KeptFields.of(stored.getUnknownFields()));
     }
 
-    private static GroupPast past(StoredGroup stored) {
-        return new GroupPast(
+    private static GroupHistoryEntry past(StoredGroup stored) {
+        return new GroupHistoryEntry(
                 stored.getGeneration(),
                 GroupTranslator.unlessEmpty(stored.getCreator()),
                 stored.getFirstPartitionCountsMap().entrySet().stream()
@@ -279,8 +280,8 @@ final class GroupRecords {
     }
 
     /** Stored data: format 2 has no principal. */
-    private static Claim claim(StoredClaim stored) {
-        return new Claim(
+    private static GroupPartitionEntry claim(StoredClaim stored) {
+        return new GroupPartitionEntry(
 
                 // Shared by the claims of a member, as in the coordinator that wrote them
                 GroupTranslator.unlessEmpty(stored.getOwner()).map(String::intern),
@@ -298,9 +299,10 @@ final class GroupRecords {
                         ? Optional.of(PositionTranslator.toModel(stored.getVerbatim()))
                         : Optional.empty(),
                 switch (stored.getTombstones()) {
-                    case TOMBSTONE_CARE_HELD -> Tombstones.Care.HELD;
-                    case TOMBSTONE_CARE_MISSED -> Tombstones.Care.MISSED;
-                    case TOMBSTONE_CARE_UNSPECIFIED, UNRECOGNIZED -> Tombstones.Care.UNCHECKED;
+                    case TOMBSTONE_CARE_HELD -> TombstoneHoldDecisions.HoldState.HELD;
+                    case TOMBSTONE_CARE_MISSED -> TombstoneHoldDecisions.HoldState.MISSED;
+                    case TOMBSTONE_CARE_UNSPECIFIED, UNRECOGNIZED ->
+                            TombstoneHoldDecisions.HoldState.UNCHECKED;
                 },
                 KeptFields.of(stored.getUnknownFields()));
     }
@@ -308,7 +310,7 @@ final class GroupRecords {
     /** Stored data: format 3 has no principal and no instance id. */
     private static WriterEntry writer(StoredWriter stored) {
         return new WriterEntry(
-                new WriterTerms(
+                new WriterOptions(
                         stored.getGroupId(),
                         stored.getName(),
                         stored.getReplaces(),
@@ -320,10 +322,10 @@ final class GroupRecords {
                 stored.getDigest(),
                 GroupTranslator.unlessEmpty(stored.getClosedCause()),
                 stored.getUsedTimeMs(),
-                stored.getUnmarkedList().stream().map(ShareTranslator::toModel).toList(),
+                stored.getUnmarkedList().stream().map(TransactionPartTranslator::toModel).toList(),
                 Optional.of(stored)
                         .filter(StoredWriter::hasStage)
-                        .map(any -> StagedRecords.stage(stored.getStage())),
+                        .map(any -> KafkaTransactionRecords.stage(stored.getStage())),
                 KeptFields.of(stored.getUnknownFields()));
     }
 }

@@ -12,9 +12,9 @@ import io.taffrail.api.v1.PartitionReassignment;
 import io.taffrail.api.v1.PlanReassignmentRequest;
 import io.taffrail.api.v1.ReassignPartitionsRequest;
 import io.taffrail.broker.replication.api.PartitionQuery;
-import io.taffrail.broker.state.metadata.ActiveController;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.state.metadata.NoMetadata;
+import io.taffrail.broker.state.metadata.ControllerRequests;
+import io.taffrail.broker.state.metadata.NoMetadataError;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -54,12 +54,12 @@ public final class GroupTopic {
                     TopicSetting.TIMESTAMP.key(), "create");
 
     private final ClusterView cluster;
-    private final ActiveController controller;
+    private final ControllerRequests controller;
     private final Clock clock;
     private long reviewedNanos; // for the thread that adds replicas
     private Optional<CompletableFuture<Void>> creation = Optional.empty(); // guarded by this
 
-    public GroupTopic(ClusterView cluster, ActiveController controller, Clock clock) {
+    public GroupTopic(ClusterView cluster, ControllerRequests controller, Clock clock) {
         this.clock = clock;
         this.reviewedNanos = clock.nanoTime();
         this.cluster = cluster;
@@ -90,8 +90,9 @@ public final class GroupTopic {
                             LogFailure.of(
                                     LogError.LEADER_UNKNOWN, "the cluster is being restored")));
         }
-        return NoMetadata.isIn(cluster.image()) || exists() // the metadata has just arrived
-                ? CompletableFuture.failedFuture(StatusTranslator.toException(NoMetadata.failure()))
+        return NoMetadataError.isIn(cluster.image()) || exists() // the metadata has just arrived
+                ? CompletableFuture.failedFuture(
+                        StatusTranslator.toException(NoMetadataError.failure()))
                 : CompletableFuture.completedFuture(answer);
     }
 

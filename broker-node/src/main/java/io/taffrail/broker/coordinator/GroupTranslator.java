@@ -16,15 +16,15 @@ import io.taffrail.api.v1.LeasedMember;
 import io.taffrail.api.v1.Membership;
 import io.taffrail.api.v1.OwnedPartitions;
 import io.taffrail.api.v1.StartPosition;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
+import io.taffrail.broker.coordinator.state.GroupLeaseHandover;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
 import io.taffrail.broker.coordinator.state.GroupStart;
-import io.taffrail.broker.coordinator.state.Handover;
 import io.taffrail.broker.coordinator.state.LeaseReport;
-import io.taffrail.broker.coordinator.state.Message;
+import io.taffrail.broker.coordinator.state.MemberJoinOptions;
+import io.taffrail.broker.coordinator.state.MemberMessage;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Progress;
-import io.taffrail.broker.coordinator.state.Reply;
-import io.taffrail.broker.coordinator.state.Terms;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.group.Assignor;
 import java.nio.charset.StandardCharsets;
@@ -37,7 +37,7 @@ import java.util.TreeSet;
 
 /**
  * Translator between the messages of GroupService and the model of the coordinator. {@link
- * GroupRules} has checked the messages.
+ * GroupRequestChecks} has checked the messages.
  */
 public final class GroupTranslator {
     private static final int USUAL_REJOIN_TIMEOUT_MS = 500;
@@ -67,8 +67,8 @@ public final class GroupTranslator {
         };
     }
 
-    static Terms toModel(Membership membership, Caller caller) {
-        return new Terms(
+    static MemberJoinOptions toModel(Membership membership, MemberClient caller) {
+        return new MemberJoinOptions(
                 new TreeSet<>(membership.getTopicsList()),
                 orDefault(membership.getRejoinTimeoutMs(), USUAL_REJOIN_TIMEOUT_MS),
                 orDefault(membership.getReleaseTimeoutMs(), USUAL_RELEASE_TIMEOUT_MS),
@@ -90,13 +90,13 @@ public final class GroupTranslator {
         return value == 0 ? defaultValue : value;
     }
 
-    static List<Progress> toModels(List<GroupPosition> positions) {
+    static List<GroupPartitionPosition> toModels(List<GroupPosition> positions) {
         return positions.stream().map(GroupTranslator::toModel).toList();
     }
 
     /** Returns a position whose topic id is set. */
-    public static Progress toModel(GroupPosition position) {
-        return new Progress(
+    public static GroupPartitionPosition toModel(GroupPosition position) {
+        return new GroupPartitionPosition(
                 position.getTopic(),
                 new PartitionId(TopicId.parse(position.getTopicId()), position.getPartition()),
                 position.getGrant(),
@@ -104,7 +104,7 @@ public final class GroupTranslator {
                 position.getMetadata());
     }
 
-    static GroupPosition toProto(Progress progress) {
+    static GroupPosition toProto(GroupPartitionPosition progress) {
         return GroupPosition.newBuilder()
                 .setTopic(progress.topic())
                 .setPartition(progress.partition().partition())
@@ -115,7 +115,7 @@ public final class GroupTranslator {
                 .build();
     }
 
-    private static List<GroupPosition> toProtos(List<Progress> partitions) {
+    private static List<GroupPosition> toProtos(List<GroupPartitionPosition> partitions) {
         return partitions.stream().map(GroupTranslator::toProto).toList();
     }
 
@@ -124,7 +124,7 @@ public final class GroupTranslator {
      *
      * @param sessionTimeoutMs longest silence, which the first message of a stream contains
      */
-    static JoinResponse toProto(Message.Changed changed, long sessionTimeoutMs) {
+    static JoinResponse toProto(MemberMessage.Changed changed, long sessionTimeoutMs) {
         JoinResponse.Builder response = JoinResponse.newBuilder();
         changed.joined()
                 .ifPresent(memberId ->
@@ -144,8 +144,8 @@ public final class GroupTranslator {
         return response.build();
     }
 
-    public static Event.Lease toModel(LeaseGroupRequest request) {
-        return new Event.Lease(
+    public static CoordinatorEvent.Lease toModel(LeaseGroupRequest request) {
+        return new CoordinatorEvent.Lease(
                 request.getGroupId(),
                 request.getHolder(),
                 request.getLease(),
@@ -162,22 +162,22 @@ public final class GroupTranslator {
                 request.getGeneration());
     }
 
-    static Handover toHandover(ByteString state, int waitMs, long version) {
-        return new Handover(state.toString(StandardCharsets.ISO_8859_1), waitMs, version);
+    static GroupLeaseHandover toHandover(ByteString state, int waitMs, long version) {
+        return new GroupLeaseHandover(state.toString(StandardCharsets.ISO_8859_1), waitMs, version);
     }
 
-    static ByteString stateOf(Handover handover) {
+    static ByteString stateOf(GroupLeaseHandover handover) {
         return ByteString.copyFrom(handover.state(), StandardCharsets.ISO_8859_1);
     }
 
-    public static Event.DeletePositions toModel(DeleteGroupOffsetsRequest request) {
+    public static CoordinatorEvent.DeletePositions toModel(DeleteGroupOffsetsRequest request) {
         Map<String, List<Integer>> partitions = new TreeMap<>();
         for (GroupPosition each : request.getPartitionsList()) {
             partitions
                     .computeIfAbsent(each.getTopic(), topic -> new ArrayList<>())
                     .add(each.getPartition());
         }
-        return new Event.DeletePositions(
+        return new CoordinatorEvent.DeletePositions(
                 request.getGroupId(), partitions, request.getLease(), request.getForgetTopics());
     }
 
@@ -195,7 +195,7 @@ public final class GroupTranslator {
         return new LeaseReport.Owned(owned.getTopic(), List.copyOf(owned.getPartitionsList()));
     }
 
-    public static LeaseGroupResponse toProto(Reply.Leased leased) {
+    public static LeaseGroupResponse toProto(CoordinatorReply.Leased leased) {
         return LeaseGroupResponse.newBuilder()
                 .setLease(leased.number())
                 .setGeneration(leased.generation())

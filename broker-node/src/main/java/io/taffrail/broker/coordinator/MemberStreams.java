@@ -6,8 +6,8 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.broker.coordinator.GroupAccess.MemberLink;
 import io.taffrail.broker.coordinator.GroupMemory.Lease;
-import io.taffrail.broker.coordinator.state.Event;
-import io.taffrail.broker.coordinator.state.Message;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.MemberMessage;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.HashMap;
@@ -27,7 +27,7 @@ final class MemberStreams {
     /** Receiver of the events. */
     interface Events {
         /** Returns why an event that a client has caused is not accepted. */
-        Optional<LogFailure> refusalOf(Event event);
+        Optional<LogFailure> refusalOf(CoordinatorEvent event);
 
         void add(WaitingEvent event);
     }
@@ -52,15 +52,15 @@ final class MemberStreams {
      *
      * @param first request whose {@code open} has the member's id
      */
-    MemberLink join(JoinRequest first, Caller caller, MemberStream stream) {
+    MemberLink join(JoinRequest first, MemberClient caller, MemberStream stream) {
         Link link = new Link(lastStream.incrementAndGet(), stream);
         Optional<Lease> lease = admit(first);
         if (lease.isEmpty()) {
             stream.end(StatusTranslator.toStatus(environment.memory().busy()));
             return link;
         }
-        Event.Opened opened =
-                new Event.Opened(
+        CoordinatorEvent.Opened opened =
+                new CoordinatorEvent.Opened(
                         link.number,
                         first.getOpen().getGroupId(),
                         first.getOpen().getMemberId(),
@@ -77,7 +77,7 @@ final class MemberStreams {
         return environment.memory().admit(partition, RequestSizes.of(request));
     }
 
-    private void open(Event.Opened opened, MemberStream stream, Lease lease) {
+    private void open(CoordinatorEvent.Opened opened, MemberStream stream, Lease lease) {
         Optional<LogFailure> refusal = events.refusalOf(opened);
         if (refusal.isPresent()) {
             lease.end();
@@ -123,12 +123,12 @@ final class MemberStreams {
             LogFailure why =
                     LogFailure.of(LogError.RECONNECT, environment.memory().busy().message());
             stream.end(StatusTranslator.toStatus(why));
-            report(new Event.Ended(number, true));
+            report(new CoordinatorEvent.Ended(number, true));
         }
 
         private void pass(JoinRequest request, Optional<Lease> lease) {
-            Event heard =
-                    new Event.Heard(
+            CoordinatorEvent heard =
+                    new CoordinatorEvent.Heard(
                             number,
                             GroupTranslator.toModels(request.getReleasedList()),
                             request.getLeave());
@@ -144,25 +144,25 @@ final class MemberStreams {
 
         @Override
         public void disconnect() {
-            end(new Event.Ended(number, false));
+            end(new CoordinatorEvent.Ended(number, false));
         }
 
         @Override
         public void abandon() {
-            end(new Event.Ended(number, true));
+            end(new CoordinatorEvent.Ended(number, true));
         }
 
         @Override
         public void dismiss() {
-            end(new Event.Dismissed(number));
+            end(new CoordinatorEvent.Dismissed(number));
         }
 
-        private void end(Event how) {
+        private void end(CoordinatorEvent how) {
             stream.close();
             report(how);
         }
 
-        private void report(Event how) {
+        private void report(CoordinatorEvent how) {
             environment.run(() -> {
                 if (streams.remove(number) != null) {
                     add(how);
@@ -171,7 +171,7 @@ final class MemberStreams {
         }
     }
 
-    private void add(Event event) {
+    private void add(CoordinatorEvent event) {
         events.add(new WaitingEvent(event, Optional.empty(), Optional.empty()));
     }
 
@@ -184,14 +184,14 @@ final class MemberStreams {
         Optional.ofNullable(streams.get(stream)).ifPresent(MemberStream::heartbeat);
     }
 
-    void send(Message message) {
-        if (message instanceof Message.Changed changed) {
+    void send(MemberMessage message) {
+        if (message instanceof MemberMessage.Changed changed) {
             Optional.ofNullable(streams.get(changed.stream()))
                     .ifPresent(stream ->
                             stream.send(
                                     GroupTranslator.toProto(
                                             changed, environment.timeouts().sessionMs())));
-        } else if (message instanceof Message.End end) {
+        } else if (message instanceof MemberMessage.End end) {
             Status why =
                     end.why().map(StatusTranslator::toStatus).orElseGet(Status::getDefaultInstance);
             Optional.ofNullable(streams.remove(end.stream())).ifPresent(stream -> stream.end(why));
@@ -203,7 +203,7 @@ final class MemberStreams {
         for (Map.Entry<Long, MemberStream> stream : List.copyOf(streams.entrySet())) {
             streams.remove(stream.getKey());
             stream.getValue().end(StatusTranslator.toStatus(why));
-            add(new Event.Ended(stream.getKey(), true));
+            add(new CoordinatorEvent.Ended(stream.getKey(), true));
         }
     }
 

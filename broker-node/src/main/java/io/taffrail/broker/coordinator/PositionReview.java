@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
-import io.taffrail.broker.coordinator.LogViews.Lookup;
-import io.taffrail.broker.coordinator.state.Claim;
+import io.taffrail.broker.coordinator.PositionLogLookup.Lookup;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorResult;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Decision;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
 import io.taffrail.broker.coordinator.state.GroupRecord;
 import io.taffrail.broker.coordinator.state.GroupTable;
-import io.taffrail.broker.coordinator.state.LogView;
 import io.taffrail.broker.coordinator.state.PartitionId;
+import io.taffrail.broker.coordinator.state.PositionLogView;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;
@@ -48,7 +48,7 @@ final class PositionReview {
     private static final long PAUSE_MS = 1_000;
 
     private final CoordinatorEnvironment environment;
-    private final Consumer<Event> corrections;
+    private final Consumer<CoordinatorEvent> corrections;
     private final Map<Key, Change> changed = new LinkedHashMap<>();
     private final Set<PartitionId> unanswered = new HashSet<>(); // for the next sweep
     private Sweep sweep = new Sweep((partition, claim) -> true);
@@ -81,7 +81,7 @@ final class PositionReview {
     PositionReview(
             CoordinatorState first,
             CoordinatorEnvironment environment,
-            Consumer<Event> corrections) {
+            Consumer<CoordinatorEvent> corrections) {
         this.environment = environment;
         this.corrections = corrections;
         this.swept = first.metadata();
@@ -89,11 +89,11 @@ final class PositionReview {
 
     /** Walk over the positions of one group after the other. It holds no old table. */
     private static final class Sweep {
-        private final BiPredicate<PartitionId, Claim> wanted;
+        private final BiPredicate<PartitionId, GroupPartitionEntry> wanted;
         private final Deque<Key> ofGroup = new ArrayDeque<>();
         private String groupId = ""; // null at the end
 
-        Sweep(BiPredicate<PartitionId, Claim> wanted) {
+        Sweep(BiPredicate<PartitionId, GroupPartitionEntry> wanted) {
             this.wanted = wanted;
         }
 
@@ -120,19 +120,21 @@ final class PositionReview {
 
     private static Optional<LogPosition> position(GroupTable table, Key key) {
         return table.claim(key.groupId(), key.partition())
-                .filter(Claim::hasPosition)
-                .map(Claim::position);
+                .filter(GroupPartitionEntry::hasPosition)
+                .map(GroupPartitionEntry::position);
     }
 
     /** Called with each decision that the log has accepted. */
-    void decided(GroupTable before, Decision decision) {
+    void decided(GroupTable before, CoordinatorResult decision) {
         for (GroupRecord record : decision.records()) {
             if (record instanceof GroupRecord.OfPartition claim) {
                 Key key = new Key(claim.groupId(), claim.partition());
                 note(
                         key,
                         position(before, key),
-                        claim.value().filter(Claim::hasPosition).map(Claim::position));
+                        claim.value()
+                                .filter(GroupPartitionEntry::hasPosition)
+                                .map(GroupPartitionEntry::position));
             }
         }
     }
@@ -206,7 +208,7 @@ final class PositionReview {
     private static Optional<Item> item(GroupTable table, Key key, Optional<Change> change) {
         boolean withEpochs = change.filter(Change::sameEpoch).isEmpty();
         return table.claim(key.groupId(), key.partition())
-                .filter(Claim::hasPosition)
+                .filter(GroupPartitionEntry::hasPosition)
                 .map(claim ->
                         new Item(
                                 key,
@@ -216,7 +218,7 @@ final class PositionReview {
                 .filter(item -> !item.lookup().isNeedless());
     }
 
-    private void onAnswers(List<Item> items, Map<Lookup, LogView> views) {
+    private void onAnswers(List<Item> items, Map<Lookup, PositionLogView> views) {
         asking = false;
         for (Item item : items) {
             if (views.containsKey(item.lookup())) {
@@ -229,7 +231,7 @@ final class PositionReview {
         }
     }
 
-    private void review(Item item, LogView view) {
+    private void review(Item item, PositionLogView view) {
         LogPosition from = item.lookup().position();
         LogPosition to = view.corrected(from, item.change().flatMap(Change::lowest));
         if (!to.equals(from)) {
@@ -243,7 +245,7 @@ final class PositionReview {
      * Tests a position that looks truncated. The group cannot have processed records that are newer
      * than its commit, although their epoch says so.
      */
-    private void reviewTruncation(Item item, LogView view) {
+    private void reviewTruncation(Item item, PositionLogView view) {
         int epoch = item.lookup().position().leaderEpoch().orElseThrow();
         var _ =
                 environment
@@ -254,10 +256,11 @@ final class PositionReview {
                                 environment::run);
     }
 
-    private void correct(Item item, LogView view, LogPosition to) {
+    private void correct(Item item, PositionLogView view, LogPosition to) {
         Key key = item.key();
-        Event.Corrected event =
-                new Event.Corrected(key.groupId(), key.partition(), item.lookup().position(), to);
+        CoordinatorEvent.Corrected event =
+                new CoordinatorEvent.Corrected(
+                        key.groupId(), key.partition(), item.lookup().position(), to);
         if (!event.onlyAddsEpoch()) {
             // The next commit may overtake the correction, and repeat the wrong epoch.
             changed.merge(key, new Change(Optional.of(to), false), Change::and);
@@ -266,7 +269,7 @@ final class PositionReview {
         corrections.accept(event);
     }
 
-    private void warn(Event.Corrected event, LogView view) {
+    private void warn(CoordinatorEvent.Corrected event, PositionLogView view) {
         TopicId topicId = event.partition().topicId();
         OptionalInt epoch = event.from().leaderEpoch();
         LOG.warn(

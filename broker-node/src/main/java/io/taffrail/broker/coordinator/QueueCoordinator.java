@@ -3,10 +3,10 @@ package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.internal.v1.QueueRequest;
 import io.taffrail.api.internal.v1.QueueResponse;
-import io.taffrail.broker.coordinator.state.Hold;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.queues.decide.FormerQueue;
+import io.taffrail.broker.coordinator.state.RetentionHold;
 import io.taffrail.broker.queues.decide.QueueTable;
+import io.taffrail.broker.queues.decide.RestoredQueue;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;
 import java.io.IOException;
@@ -52,12 +52,12 @@ public interface QueueCoordinator extends CoordinatorLoop.Part {
      * or with false if the queue's name is now used otherwise. From any thread.
      */
     CompletableFuture<Boolean> restore(
-            FormerQueue former, String topic, TopicId topicId, Predicate<String> isGroup);
+            RestoredQueue former, String topic, TopicId topicId, Predicate<String> isGroup);
 
     boolean has(String queue);
 
     /** Returns the first unfinished job or dead letter in a partition (H2). */
-    Optional<Hold> holdOn(
+    Optional<RetentionHold> holdOn(
             String topic, PartitionId partition, NavigableMap<Integer, Long> epochStarts);
 
     /** Does what depends on time. Called several times per second. */

@@ -9,7 +9,7 @@ import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.LeasedMember;
 import io.taffrail.api.v1.OwnedPartitions;
 import io.taffrail.api.v1.SettleRequest;
-import io.taffrail.broker.coordinator.state.Message;
+import io.taffrail.broker.coordinator.state.MemberMessage;
 
 /** Estimates of the heap that requests about groups occupy until they are answered, in bytes. */
 public final class RequestSizes {
@@ -81,8 +81,8 @@ public final class RequestSizes {
                 + (request.hasDescribe() || request.hasList() ? DESCRIPTION : 0);
     }
 
-    static long of(Message message) {
-        return message instanceof Message.Changed changed
+    static long of(MemberMessage message) {
+        return message instanceof MemberMessage.Changed changed
                 ? ofItems(
                         1
                                 + changed.lost().size()

@@ -6,14 +6,14 @@ import io.netty.buffer.ByteBufAllocator;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.HealthVerdict;
 import io.taffrail.broker.TimeLimit;
-import io.taffrail.broker.groups.service.GroupFigures;
+import io.taffrail.broker.groups.service.GroupMetricsSource;
 import io.taffrail.broker.node.config.NodeConfig;
 import io.taffrail.broker.queues.service.QueueReports;
-import io.taffrail.broker.replication.Replicas;
+import io.taffrail.broker.replication.ReplicaSupervisor;
 import io.taffrail.broker.state.directory.DataDirectory;
 import io.taffrail.broker.state.directory.DataDirectoryException;
 import io.taffrail.controller.decide.ShutdownDecision;
-import io.taffrail.logstore.recovery.CleanMark;
+import io.taffrail.logstore.recovery.CleanShutdownMarker;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -33,12 +33,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Broker of a node. It joins the cluster after its services can be reached. {@link Readiness}
+ * Broker of a node. It joins the cluster after its services can be reached. {@link BrokerReadiness}
  * decides when it is ready.
  *
- * <p>Its parts, each of which needs those before it: {@link ClusterLinks}, {@link HeldReplicas},
- * {@link Membership}, {@link BrokerServices}. This class stops them, in the order that a clean stop
- * needs (P3, P11). Thread-safe.
+ * <p>Its parts, each of which needs those before it: {@link ClusterLinks}, {@link
+ * ReplicaComponents}, {@link BrokerMembership}, {@link BrokerServices}. This class stops them, in
+ * the order that a clean stop needs (P3, P11). Thread-safe.
  */
 public final class Broker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Broker.class);
@@ -52,10 +52,10 @@ public final class Broker implements AutoCloseable {
     private static final Duration REACH_CONTROLLER = Duration.ofSeconds(3);
     private static final Duration HAND_OVER = Duration.ofSeconds(10); // P11
 
-    private final BrokerSetting setting;
+    private final BrokerContext setting;
     private final ClusterLinks links;
-    private final HeldReplicas held;
-    private final Membership membership;
+    private final ReplicaComponents held;
+    private final BrokerMembership membership;
     private final BrokerServices services;
 
     /**
@@ -74,10 +74,10 @@ public final class Broker implements AutoCloseable {
             NodeMetrics metrics,
             Consumer<String> onDeath) {
         AtomicLong brokerEpoch = new AtomicLong(-1);
-        setting = new BrokerSetting(config, listen, environment, directory, threads);
+        setting = new BrokerContext(config, listen, environment, directory, threads);
         links = ClusterLinks.in(setting);
-        held = HeldReplicas.in(setting, links, brokerEpoch::get, metrics);
-        membership = new Membership(setting, links, held, brokerEpoch, onDeath);
+        held = ReplicaComponents.in(setting, links, brokerEpoch::get, metrics);
+        membership = new BrokerMembership(setting, links, held, brokerEpoch, onDeath);
         services = new BrokerServices(setting, links, held, membership.disk(), metrics);
         metrics.watch(held.replicas().counts());
         metrics.watch(membership.disk());
@@ -94,7 +94,7 @@ public final class Broker implements AutoCloseable {
     }
 
     /** Returns the replicas, for tests that inspect their logs. */
-    public Replicas replicas() {
+    public ReplicaSupervisor replicas() {
         return held.replicas();
     }
 
@@ -121,7 +121,7 @@ public final class Broker implements AutoCloseable {
     }
 
     /** Returns the figures of the consumer groups that this broker coordinates. */
-    public GroupFigures groupFigures() {
+    public GroupMetricsSource groupFigures() {
         return services.groupFigures();
     }
 
@@ -147,7 +147,7 @@ public final class Broker implements AutoCloseable {
         return services.allocator();
     }
 
-    /** Calls {@link Readiness#hasJoined}. */
+    /** Calls {@link BrokerReadiness#hasJoined}. */
     boolean hasJoined() {
         return membership.readiness().hasJoined();
     }
@@ -276,7 +276,7 @@ public final class Broker implements AutoCloseable {
         if (ends.isPresent() && directory.brokerEpoch().isPresent()) {
             try {
                 directory.writeCleanMark(
-                        new CleanMark(directory.brokerEpoch().getAsLong(), ends.get()));
+                        new CleanShutdownMarker(directory.brokerEpoch().getAsLong(), ends.get()));
                 LOG.info("stopped: {} logs are closed", ends.get().size());
             } catch (DataDirectoryException e) {
                 LOG.warn(

@@ -12,19 +12,19 @@ import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.broker.admin.AdminMethods;
 import io.taffrail.broker.admin.cluster.ProgressMethod;
 import io.taffrail.broker.admin.cluster.ProgressReports;
-import io.taffrail.broker.admin.health.PausedCopies;
+import io.taffrail.broker.admin.health.PausedReassignmentNotice;
 import io.taffrail.broker.admin.health.StorageMethod;
 import io.taffrail.broker.admin.health.StorageReports;
 import io.taffrail.broker.admin.requests.NodeFacts;
 import io.taffrail.broker.admin.watch.WatchTopicsMethod;
 import io.taffrail.broker.backups.BrokerBackups;
 import io.taffrail.broker.backups.store.BackupAccess;
-import io.taffrail.broker.backups.store.StoreAdmission;
+import io.taffrail.broker.backups.store.ObjectStoreCheck;
 import io.taffrail.broker.backups.store.TierAccess;
 import io.taffrail.broker.groups.consume.ConsumeEnvironment;
 import io.taffrail.broker.groups.consume.ConsumeMethod;
-import io.taffrail.broker.groups.consume.Reachability;
-import io.taffrail.broker.groups.service.GroupFigures;
+import io.taffrail.broker.groups.consume.LeaderReachability;
+import io.taffrail.broker.groups.service.GroupMetricsSource;
 import io.taffrail.broker.groups.service.GroupService;
 import io.taffrail.broker.node.config.NodeConfig;
 import io.taffrail.broker.node.config.TracesConfig;
@@ -37,13 +37,13 @@ import io.taffrail.broker.records.produce.ProduceMethods;
 import io.taffrail.broker.records.produce.ProduceServices;
 import io.taffrail.broker.records.trace.OtlpTraces;
 import io.taffrail.broker.records.trace.RequestTraces;
-import io.taffrail.broker.replication.ReplicationFinder;
-import io.taffrail.broker.replication.hold.HoldPoll;
+import io.taffrail.broker.replication.ReplicationSourceFinder;
+import io.taffrail.broker.replication.hold.RetentionHoldPoll;
 import io.taffrail.broker.replication.lifecycle.PeerMethods;
 import io.taffrail.broker.replication.stream.FeedEnvironment;
 import io.taffrail.broker.replication.stream.ReplicaFeeds;
-import io.taffrail.broker.state.metadata.ActiveController;
 import io.taffrail.broker.state.metadata.ControllerClient;
+import io.taffrail.broker.state.metadata.ControllerRequests;
 import io.taffrail.broker.transactions.service.TransactionService;
 import io.taffrail.broker.transport.connection.MethodDefinitions;
 import io.taffrail.broker.transport.stream.ServingPath;
@@ -61,15 +61,15 @@ import java.util.stream.Stream;
 /** gRPC services of a broker, for clients and other brokers. */
 final class BrokerServices implements AutoCloseable {
 
-    private final BrokerSetting setting;
+    private final BrokerContext setting;
     private final ClusterLinks links;
-    private final HeldReplicas held;
+    private final ReplicaComponents held;
     private final NodeMetrics metrics;
-    private final ActiveController controller;
+    private final ControllerRequests controller;
     private final RequestTraces traces;
     private final ProduceMethods produce;
     private final FetchMethods fetch;
-    private final Reachability reachability;
+    private final LeaderReachability reachability;
     private final QueueService queues;
     private final GroupService groups;
     private final StorageMethod storage;
@@ -83,9 +83,9 @@ final class BrokerServices implements AutoCloseable {
      * @param disk source of what administrators see of the data directory
      */
     BrokerServices(
-            BrokerSetting setting,
+            BrokerContext setting,
             ClusterLinks links,
-            HeldReplicas held,
+            ReplicaComponents held,
             DataDirectoryWatch disk,
             NodeMetrics metrics) {
         this.setting = setting;
@@ -104,7 +104,7 @@ final class BrokerServices implements AutoCloseable {
         metrics.watch(fetch.zeroCopy());
         metrics.watch(links.forwarding());
         reachability =
-                new Reachability(
+                new LeaderReachability(
                         setting.brokerId(), links.cluster(), links.peers(), setting.clock());
         queues = queues();
         ProgressMethod progress =
@@ -151,7 +151,7 @@ final class BrokerServices implements AutoCloseable {
     private void startHolds() {
         ScheduledExecutorService timer = setting.threads().timer();
         StorageReports disks = storage.reports(links.forwarding());
-        held.holds().start(new HoldPoll(links.cluster(), groups.holds(), timer));
+        held.holds().start(new RetentionHoldPoll(links.cluster(), groups.holds(), timer));
         held.holds()
                 .heldBack()
                 .start(
@@ -322,7 +322,7 @@ final class BrokerServices implements AutoCloseable {
 
     private List<HealthProblem> diskNotices(DataDirectoryWatch disk) {
         return Stream.of(
-                        PausedCopies.notice(
+                        PausedReassignmentNotice.notice(
                                 links.cluster().image(), setting.brokerId(), disk.latest()),
                         held.faults().recentDamage().notice())
                 .flatMap(Optional::stream)
@@ -361,7 +361,8 @@ final class BrokerServices implements AutoCloseable {
     }
 
     private BrokerBackups backups() {
-        StoreAdmission admission = new StoreAdmission(links.cluster(), controller, tierAccess());
+        ObjectStoreCheck admission =
+                new ObjectStoreCheck(links.cluster(), controller, tierAccess());
         BrokerBackups created =
                 new BrokerBackups(
                         held.backups(),
@@ -395,7 +396,8 @@ final class BrokerServices implements AutoCloseable {
                 new FeedEnvironment(
                         setting.brokerId(),
                         links.cluster(),
-                        new ReplicationFinder(setting.brokerId(), links.cluster(), held.replicas()),
+                        new ReplicationSourceFinder(
+                                setting.brokerId(), links.cluster(), held.replicas()),
                         setting.threads().readers(),
                         setting.threads().timer(),
                         setting.clock()),
@@ -412,7 +414,7 @@ final class BrokerServices implements AutoCloseable {
     }
 
     /** Returns the figures of consumer groups. */
-    GroupFigures groupFigures() {
+    GroupMetricsSource groupFigures() {
         return groups.figures();
     }
 

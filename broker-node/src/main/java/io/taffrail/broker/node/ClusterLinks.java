@@ -3,7 +3,7 @@ package io.taffrail.broker.node;
 
 import io.taffrail.broker.ClusterClock;
 import io.taffrail.broker.node.config.ControllerAddress;
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.state.metadata.ClusterState;
 import io.taffrail.broker.state.metadata.ControllerChannels;
 import io.taffrail.broker.transport.peer.PeerChannels;
@@ -24,11 +24,11 @@ record ClusterLinks(
         ControllerChannels controllers,
         ClusterState cluster,
         PeerChannels peers,
-        Forwarding forwarding,
+        RequestForwarder forwarding,
         ClusterClock clock)
         implements AutoCloseable {
     /** Creates the links. They connect to no other node yet. */
-    static ClusterLinks in(BrokerSetting setting) {
+    static ClusterLinks in(BrokerContext setting) {
         NodeExecutors threads = setting.threads();
         ControllerChannels controllers =
                 new ControllerChannels(addresses(setting), setting.environment().connections());
@@ -39,11 +39,12 @@ record ClusterLinks(
                 controllers,
                 cluster,
                 peers,
-                new Forwarding(peers, cluster, threads.timer(), threads.workers(), setting.clock()),
+                new RequestForwarder(
+                        peers, cluster, threads.timer(), threads.workers(), setting.clock()),
                 new ClusterClock(setting.clock()));
     }
 
-    private static Map<Integer, HostPort> addresses(BrokerSetting setting) {
+    private static Map<Integer, HostPort> addresses(BrokerContext setting) {
         Map<Integer, HostPort> addresses = new TreeMap<>();
         for (ControllerAddress controller : setting.config().controllers()) {
             addresses.put(

@@ -2,10 +2,10 @@
 package io.taffrail.broker.node;
 
 import io.taffrail.broker.admin.health.DirectoryReport;
-import io.taffrail.broker.replication.Replicas;
+import io.taffrail.broker.replication.ReplicaSupervisor;
 import io.taffrail.broker.replication.lifecycle.FaultReporter;
 import io.taffrail.broker.state.directory.DataDirectory;
-import io.taffrail.broker.state.directory.Stray;
+import io.taffrail.broker.state.directory.StrayLog;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.files.FileSystem;
 import java.io.IOException;
@@ -25,7 +25,7 @@ final class DataDirectoryWatch implements DirectoryReport {
     private final DataDirectory directory;
     private final DiskReserve reserve;
     private final long reserveBytes;
-    private final Replicas replicas;
+    private final ReplicaSupervisor replicas;
     private final FaultReporter faults;
     private final Runnable onChange;
     private volatile Directory seen;
@@ -40,7 +40,7 @@ final class DataDirectoryWatch implements DirectoryReport {
             DataDirectory directory,
             DiskReserve reserve,
             long reserveBytes,
-            Replicas replicas,
+            ReplicaSupervisor replicas,
             FaultReporter faults,
             Runnable onChange) {
         this.files = files;
@@ -112,7 +112,7 @@ final class DataDirectoryWatch implements DirectoryReport {
 
     private void tidy() {
         try {
-            for (Stray stray : directory.deleteStrays(replicas.strayRule(readOnly())::deletes)) {
+            for (StrayLog stray : directory.deleteStrays(replicas.strayRule(readOnly())::deletes)) {
                 LOG.info(
                         "deleted {}, a log that the cluster no longer places here",
                         stray.directory());

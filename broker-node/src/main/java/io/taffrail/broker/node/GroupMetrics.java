@@ -11,22 +11,22 @@ import io.prometheus.metrics.model.snapshots.MetricMetadata;
 import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.taffrail.broker.coordinator.GroupMemory;
-import io.taffrail.broker.groups.service.GroupFigures;
+import io.taffrail.broker.groups.service.GroupMetricsSource;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.ToLongFunction;
 
 /** Metrics of the consumer groups that this broker coordinates. Their number is bounded. */
 final class GroupMetrics implements MultiCollector {
-    private final GroupFigures figures;
+    private final GroupMetricsSource figures;
 
-    GroupMetrics(GroupFigures figures) {
+    GroupMetrics(GroupMetricsSource figures) {
         this.figures = figures;
     }
 
     @Override
     public MetricSnapshots collect() {
-        GroupFigures.Snapshot latest = figures.latest();
+        GroupMetricsSource.Snapshot latest = figures.latest();
         return new MetricSnapshots(
                 gauge(
                         "taffrail_groups",
@@ -48,7 +48,7 @@ final class GroupMetrics implements MultiCollector {
                         "taffrail_group_partitions_unlisted",
                         "Partitions of consumer groups that have no metrics of their own, because a"
                                 + " broker lists at most "
-                                + GroupFigures.LISTED,
+                                + GroupMetricsSource.LISTED,
                         latest.unlisted()),
                 memory(
                         "taffrail_group_memory_bytes",
@@ -89,16 +89,16 @@ final class GroupMetrics implements MultiCollector {
         return new GaugeSnapshot(new MetricMetadata(name, help), points);
     }
 
-    private static GaugeDataPointSnapshot expiredPoint(GroupFigures.Expired expired) {
+    private static GaugeDataPointSnapshot expiredPoint(GroupMetricsSource.Expired expired) {
         return new GaugeDataPointSnapshot(
                 expired.records(), Labels.of("group", expired.groupId()), null);
     }
 
-    private static GaugeDataPointSnapshot usedPoint(GroupFigures.RetentionUsed used) {
+    private static GaugeDataPointSnapshot usedPoint(GroupMetricsSource.RetentionUsed used) {
         return new GaugeDataPointSnapshot(used.ratio(), Labels.of("group", used.groupId()), null);
     }
 
-    private static GaugeDataPointSnapshot point(GroupFigures.Lag lag) {
+    private static GaugeDataPointSnapshot point(GroupMetricsSource.Lag lag) {
         return new GaugeDataPointSnapshot(
                 lag.records(),
                 Labels.of(

@@ -9,7 +9,7 @@ import io.taffrail.api.HealthKind;
 import io.taffrail.api.HealthVerdicts;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.HealthVerdict;
-import io.taffrail.broker.admin.health.ClusterVerdict;
+import io.taffrail.broker.admin.health.ClusterHealthVerdict;
 import io.taffrail.controller.ControllerNode;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -38,7 +38,7 @@ final class HealthMetrics implements Collector {
 
     private static HealthVerdict knownTo(ControllerNode controller) {
         if (controller.active()) {
-            return ClusterVerdict.ofController(controller.image(), controller.describe());
+            return ClusterHealthVerdict.ofController(controller.image(), controller.describe());
         }
         return controller.isLeaderless()
                 ? HealthVerdict.newBuilder().addProblems(HealthVerdicts.NO_CONTROLLER).build()

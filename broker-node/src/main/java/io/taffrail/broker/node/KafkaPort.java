@@ -28,7 +28,7 @@ public interface KafkaPort extends AutoCloseable {
      * @param maxSockets number of connections that the limit of open files leaves to it
      * @param hasJoined returns whether the broker has taken up its partitions since its start
      */
-    record Site(
+    record PortSettings(
             int brokerId,
             Function<Channel, io.grpc.Channel> localApi,
             List<KafkaListener> listeners,
@@ -42,7 +42,7 @@ public interface KafkaPort extends AutoCloseable {
 
     /** Function that starts it. */
     interface Starter {
-        KafkaPort start(Site site) throws IOException;
+        KafkaPort start(PortSettings site) throws IOException;
     }
 
     /** Returns the size of the largest stored batch that its clients can write and read. */

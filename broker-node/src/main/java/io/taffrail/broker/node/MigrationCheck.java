@@ -10,12 +10,12 @@ import io.taffrail.api.internal.v1.CheckMigrationRequest;
 import io.taffrail.api.internal.v1.CheckMigrationResponse;
 import io.taffrail.api.internal.v1.SoftwareServiceGrpc;
 import io.taffrail.broker.node.config.NodeConfig;
-import io.taffrail.broker.node.config.Role;
+import io.taffrail.broker.node.config.NodeRole;
 import io.taffrail.broker.state.directory.UnmigratedDirectory;
 import io.taffrail.controller.ControllerStartException;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.quorum.PeerName;
-import io.taffrail.controller.ratis.StoredState;
+import io.taffrail.controller.quorum.RaftPeerName;
+import io.taffrail.controller.ratis.StoppedControllerState;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.FeatureLevel;
@@ -87,11 +87,11 @@ final class MigrationCheck {
 
     private MetadataImage storedImage(UnmigratedDirectory directory)
             throws ControllerStartException {
-        if (!config.has(Role.CONTROLLER)) {
+        if (!config.has(NodeRole.CONTROLLER)) {
             return MetadataImage.EMPTY;
         }
-        PeerName self = new PeerName(config.nodeId(), directory.directoryId());
-        return StoredState.read(directory.raftDirectory(), self)
+        RaftPeerName self = new RaftPeerName(config.nodeId(), directory.directoryId());
+        return StoppedControllerState.read(directory.raftDirectory(), self)
                 .map(ControllerState::image)
                 .orElse(MetadataImage.EMPTY);
     }

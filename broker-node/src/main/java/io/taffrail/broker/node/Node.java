@@ -7,18 +7,18 @@ import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 import io.netty.buffer.PooledByteBufAllocator;
 import io.taffrail.broker.node.config.ControllerAddress;
 import io.taffrail.broker.node.config.NodeConfig;
-import io.taffrail.broker.node.config.Role;
+import io.taffrail.broker.node.config.NodeRole;
 import io.taffrail.broker.security.NodeSecurity;
 import io.taffrail.broker.state.directory.DataDirectory;
-import io.taffrail.broker.state.directory.RaftSpare;
+import io.taffrail.broker.state.directory.RaftDiskReserve;
 import io.taffrail.broker.transport.http.HttpEndpoints;
 import io.taffrail.broker.transport.http.ProcessMetrics;
 import io.taffrail.broker.transport.server.ApiListenException;
 import io.taffrail.broker.transport.server.ApiPort;
 import io.taffrail.broker.transport.server.ApiServer;
 import io.taffrail.broker.transport.server.ApiServices;
-import io.taffrail.controller.ClusterHome;
 import io.taffrail.controller.ControllerEnvironment;
+import io.taffrail.controller.ControllerHost;
 import io.taffrail.controller.ControllerNode;
 import io.taffrail.controller.ControllerPeer;
 import io.taffrail.controller.ControllerSettings;
@@ -64,7 +64,7 @@ public final class Node implements AutoCloseable {
     private final ApiServer api;
     private final HttpEndpoints http;
     private int kafkaSockets = Integer.MAX_VALUE;
-    private Optional<NodeKafka> kafka = Optional.empty();
+    private Optional<KafkaPortLifecycle> kafka = Optional.empty();
 
     /**
      * Starts a node. It may not be ready yet when this returns.
@@ -114,12 +114,12 @@ public final class Node implements AutoCloseable {
             started.add(port);
             HostPort listen = port.address();
             controller =
-                    config.has(Role.CONTROLLER)
+                    config.has(NodeRole.CONTROLLER)
                             ? Optional.of(startController(listen, environment, onDeath))
                             : Optional.empty();
             controller.ifPresent(started::add);
             broker =
-                    config.has(Role.BROKER)
+                    config.has(NodeRole.BROKER)
                             ? Optional.of(
                                     new Broker(
                                             config,
@@ -222,13 +222,14 @@ public final class Node implements AutoCloseable {
     }
 
     private void watchBudgets(int connections) {
-        BudgetWatch budgets = new BudgetWatch(registry);
-        budgets.add(Budget.CONNECTIONS, () -> (double) api.openConnections() / connections);
+        SharedLimitMonitor budgets = new SharedLimitMonitor(registry);
+        budgets.add(SharedLimit.CONNECTIONS, () -> (double) api.openConnections() / connections);
         NodeBudgets.addOfCluster(budgets, this::image, config.replication().limits());
         broker.ifPresent(
                 each -> NodeBudgets.addOfBroker(budgets, each, config.replication().limits()));
         broker.ifPresent(each ->
-                each.addNotices(() -> BudgetWatch.problems(config.nodeId(), budgets.spent())));
+                each.addNotices(
+                        () -> SharedLimitMonitor.problems(config.nodeId(), budgets.spent())));
         var _ =
                 threads.executors()
                         .upkeep()
@@ -283,8 +284,8 @@ public final class Node implements AutoCloseable {
             HostPort api, NodeEnvironment environment, Consumer<String> onDeath)
             throws ControllerStartException {
         // Raft always writes to the real disk.
-        RaftSpare spare =
-                new RaftSpare(
+        RaftDiskReserve spare =
+                new RaftDiskReserve(
                         new NioFileSystem(), directory.path(), config.storage().reserveBytes());
         ControllerNode node =
                 ControllerNode.start(
@@ -320,11 +321,11 @@ public final class Node implements AutoCloseable {
     }
 
     /** Stores in the data directory what the controller learns about its cluster. */
-    private final class Home implements ClusterHome {
-        private final RaftSpare spare;
+    private final class Home implements ControllerHost {
+        private final RaftDiskReserve spare;
         private final MigrationCheck migration;
 
-        Home(RaftSpare spare, MigrationCheck migration) {
+        Home(RaftDiskReserve spare, MigrationCheck migration) {
             this.spare = spare;
             this.migration = migration;
         }
@@ -384,8 +385,8 @@ public final class Node implements AutoCloseable {
             return;
         }
         try {
-            NodeKafka serving =
-                    NodeKafka.start(
+            KafkaPortLifecycle serving =
+                    KafkaPortLifecycle.start(
                             starter, config, broker.get(), api, security, kafkaSockets, registry);
             kafka = Optional.of(serving);
             started.add(serving);
@@ -430,14 +431,14 @@ public final class Node implements AutoCloseable {
      */
     public void stop() {
         // First, because this node may be the only one that can store groups and records.
-        kafka.ifPresent(NodeKafka::beginStop);
+        kafka.ifPresent(KafkaPortLifecycle::beginStop);
         boolean newController = controller.map(each -> each.handOver().join()).orElse(false);
         broker.ifPresent(each -> {
             api.setServing(false);
             if (newController) {
                 each.reachController().join(); // before writes pause for its decision
             }
-            each.stopSteps(() -> kafka.ifPresent(NodeKafka::finishStop), api::close)
+            each.stopSteps(() -> kafka.ifPresent(KafkaPortLifecycle::finishStop), api::close)
                     .forEach(step -> step.get().join());
         });
         close();

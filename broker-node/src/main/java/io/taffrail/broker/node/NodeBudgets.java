@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node;
 
-import io.taffrail.broker.groups.service.GroupFigures;
+import io.taffrail.broker.groups.service.GroupMetricsSource;
 import io.taffrail.controller.placement.ReplicaCensus;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.cluster.MetadataImage;
@@ -9,29 +9,29 @@ import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.ReplicaLimits;
 import java.util.function.Supplier;
 
-/** Sources of the use of each {@link Budget}. */
+/** Sources of the use of each {@link SharedLimit}. */
 final class NodeBudgets {
     private NodeBudgets() {}
 
     static void addOfCluster(
-            BudgetWatch watch, Supplier<MetadataImage> image, ReplicaLimits limits) {
+            SharedLimitMonitor watch, Supplier<MetadataImage> image, ReplicaLimits limits) {
         ReplicaCount replicas = new ReplicaCount();
         watch.add(
-                Budget.CLUSTER_REPLICAS,
+                SharedLimit.CLUSTER_REPLICAS,
                 () -> (double) replicas.in(image.get()) / limits.cluster());
-        watch.add(Budget.ACCESS_RULES, () -> useOfRules(image.get()));
+        watch.add(SharedLimit.ACCESS_RULES, () -> useOfRules(image.get()));
     }
 
-    static void addOfBroker(BudgetWatch watch, Broker broker, ReplicaLimits limits) {
+    static void addOfBroker(SharedLimitMonitor watch, Broker broker, ReplicaLimits limits) {
         watch.add(
-                Budget.BROKER_REPLICAS,
+                SharedLimit.BROKER_REPLICAS,
                 () -> (double) broker.replicas().counts().all() / limits.broker());
-        watch.add(Budget.PRODUCERS, broker::producerUse, broker::producerUseAtMost);
-        watch.add(Budget.TRANSACTIONS, broker::transactionUse);
-        GroupFigures groups = broker.groupFigures();
-        watch.add(Budget.GROUPS, () -> groups.use().groups());
-        watch.add(Budget.GROUP_MEMBERS, () -> groups.use().members());
-        watch.add(Budget.WRITERS, () -> groups.use().writers());
+        watch.add(SharedLimit.PRODUCERS, broker::producerUse, broker::producerUseAtMost);
+        watch.add(SharedLimit.TRANSACTIONS, broker::transactionUse);
+        GroupMetricsSource groups = broker.groupFigures();
+        watch.add(SharedLimit.GROUPS, () -> groups.use().groups());
+        watch.add(SharedLimit.GROUP_MEMBERS, () -> groups.use().members());
+        watch.add(SharedLimit.WRITERS, () -> groups.use().writers());
     }
 
     private static double useOfRules(MetadataImage image) {

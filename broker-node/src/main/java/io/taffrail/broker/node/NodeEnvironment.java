@@ -3,10 +3,10 @@ package io.taffrail.broker.node;
 
 import io.taffrail.broker.backups.take.BackupPlan;
 import io.taffrail.broker.coordinator.decide.CoordinatorRules;
-import io.taffrail.broker.replication.decide.ReplicaRules;
-import io.taffrail.broker.replication.tier.TierPlan;
-import io.taffrail.broker.state.directory.Machine;
-import io.taffrail.broker.state.metadata.ImageRule;
+import io.taffrail.broker.replication.decide.ReplicaStateFactory;
+import io.taffrail.broker.replication.tier.TieredPartitionDecisions;
+import io.taffrail.broker.state.directory.HostMachine;
+import io.taffrail.broker.state.metadata.MetadataImageRule;
 import io.taffrail.broker.transport.peer.ChannelFactory;
 import io.taffrail.broker.transport.peer.NettyChannelFactory;
 import io.taffrail.broker.transport.stream.ServingPath;
@@ -33,34 +33,37 @@ import java.util.function.Function;
  */
 public record NodeEnvironment(
         FileSystem files,
-        Machine machine,
+        HostMachine machine,
         Clock clock,
         ChannelFactory connections,
         ServingPath servingPath,
-        ReplicaRules rules,
-        TierPlan tiers,
+        ReplicaStateFactory rules,
+        TieredPartitionDecisions tiers,
         BackupPlan backups,
-        ImageRule images,
+        MetadataImageRule images,
         CoordinatorRules groups,
         Function<StoreSettings, ObjectStore> stores) {
     /** Environment of a real node on this machine. */
     public static final NodeEnvironment LOCAL =
             new NodeEnvironment(
-                    new NioFileSystem(), Machine.LOCAL, Clock.SYSTEM, new NettyChannelFactory());
+                    new NioFileSystem(),
+                    HostMachine.LOCAL,
+                    Clock.SYSTEM,
+                    new NettyChannelFactory());
 
     /** Creates an environment with a real network. */
     public NodeEnvironment(
-            FileSystem files, Machine machine, Clock clock, ChannelFactory connections) {
+            FileSystem files, HostMachine machine, Clock clock, ChannelFactory connections) {
         this(
                 files,
                 machine,
                 clock,
                 connections,
                 ServingPath.INJECTED,
-                ReplicaRules.PROTOCOL,
-                new TierPlan(),
+                ReplicaStateFactory.PROTOCOL,
+                new TieredPartitionDecisions(),
                 new BackupPlan(),
-                ImageRule.PROTOCOL,
+                MetadataImageRule.PROTOCOL,
                 CoordinatorRules.PROTOCOL,
                 settings -> settings.open(files));
     }

@@ -7,7 +7,7 @@ import java.util.concurrent.ScheduledExecutorService;
 
 /**
  * Executors of a node. Each kind of work has its own, so that tasks that wait for the disk delay no
- * others. Those that use the disk get more threads while some hang ({@link HungThreads}).
+ * others. Those that use the disk get more threads while some hang ({@link HungThreadReplacer}).
  *
  * @param timer short tasks at a given time; they never block
  * @param session one thread, only for the session with the controller

@@ -13,7 +13,7 @@ import io.micrometer.core.instrument.Timer;
 import io.taffrail.broker.admin.health.DirectoryReport;
 import io.taffrail.broker.backups.BackupHealth;
 import io.taffrail.broker.records.fetch.FetchObserver;
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.records.produce.ProduceObserver;
 import io.taffrail.broker.replication.ReplicaCompaction;
 import io.taffrail.broker.replication.ReplicaCounts;
@@ -164,12 +164,13 @@ public final class NodeMetrics
                 ReplicaCounts::logBytes);
     }
 
-    void watch(Forwarding forwarding) {
-        FunctionCounter.builder("taffrail.produce.forwarded", forwarding, Forwarding::writtenBytes)
+    void watch(RequestForwarder forwarding) {
+        FunctionCounter.builder(
+                        "taffrail.produce.forwarded", forwarding, RequestForwarder::writtenBytes)
                 .description("Size of the produce requests passed on to other brokers")
                 .baseUnit("bytes")
                 .register(registry);
-        FunctionCounter.builder("taffrail.fetch.forwarded", forwarding, Forwarding::readBytes)
+        FunctionCounter.builder("taffrail.fetch.forwarded", forwarding, RequestForwarder::readBytes)
                 .description("Size of the records got from other brokers for consumers")
                 .baseUnit("bytes")
                 .register(registry);

@@ -2,18 +2,18 @@
 package io.taffrail.broker.node;
 
 import io.taffrail.broker.coordinator.GroupTopic;
-import io.taffrail.broker.state.directory.Machine;
+import io.taffrail.broker.state.directory.HostMachine;
 import io.taffrail.broker.state.directory.StoppedDirectory;
 import io.taffrail.controller.ControllerStartException;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.RecoveryDecision;
-import io.taffrail.controller.quorum.PeerName;
-import io.taffrail.controller.ratis.StoredState;
+import io.taffrail.controller.quorum.RaftPeerName;
+import io.taffrail.controller.ratis.StoppedControllerState;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.model.Clock;
 import io.taffrail.model.recovery.RecoveryRequest;
 import io.taffrail.model.recovery.RecoveryReview;
-import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.recovery.SurvivingNodeReport;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -43,21 +43,22 @@ public final class NodeRecovery implements Closeable {
     public static NodeRecovery open(Path dataDirectory, Consumer<String> warnings)
             throws IOException {
         return new NodeRecovery(
-                StoppedDirectory.open(new NioFileSystem(), dataDirectory, Machine.LOCAL), warnings);
+                StoppedDirectory.open(new NioFileSystem(), dataDirectory, HostMachine.LOCAL),
+                warnings);
     }
 
     /** Returns the report on this node. Changes no data. */
-    public Survivor inspect() throws IOException {
+    public SurvivingNodeReport inspect() throws IOException {
         return report(controllerState());
     }
 
-    private Survivor report(Optional<ControllerState> state) throws IOException {
+    private SurvivingNodeReport report(Optional<ControllerState> state) throws IOException {
         return directory.report(state.map(each -> each.image().version()), Clock.SYSTEM.wallMs());
     }
 
     private Optional<ControllerState> controllerState() {
         try {
-            return StoredState.read(directory.raftDirectory(), self());
+            return StoppedControllerState.read(directory.raftDirectory(), self());
         } catch (ControllerStartException e) {
             warnings.accept(
                     "node "
@@ -68,8 +69,8 @@ public final class NodeRecovery implements Closeable {
         }
     }
 
-    private PeerName self() {
-        return new PeerName(directory.nodeId(), directory.directoryId());
+    private RaftPeerName self() {
+        return new RaftPeerName(directory.nodeId(), directory.directoryId());
     }
 
     /**
@@ -108,7 +109,9 @@ public final class NodeRecovery implements Closeable {
             directory.moveTo(
                     clusterId,
                     first.map(state ->
-                            folder -> StoredState.write(folder, clusterId, self(), state)));
+                            folder ->
+                                    StoppedControllerState.write(
+                                            folder, clusterId, self(), state)));
         }
         directory.replaceRaft(request.oldClusterId());
     }
@@ -136,7 +139,7 @@ public final class NodeRecovery implements Closeable {
                     "belongs to cluster %s, but the reports are of cluster %s"
                             .formatted(directory.clusterId(), request.oldClusterId()));
         }
-        Survivor reported =
+        SurvivingNodeReport reported =
                 request.node(directory.nodeId())
                         .filter(each -> each.directoryId().equals(directory.directoryId()))
                         .orElseThrow(() ->

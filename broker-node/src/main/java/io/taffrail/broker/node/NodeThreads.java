@@ -30,7 +30,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A task may throw an exception or an {@link Error}, such as a lack of direct memory. Scheduled
  * executors log it, and run a periodic task again at its next time. On a pool, the thread ends, and
- * {@link Server} then ends the node, because the task may have left work undone.
+ * {@link NodeRunner} then ends the node, because the task may have left work undone.
  */
 final class NodeThreads implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeThreads.class);
@@ -96,17 +96,18 @@ final class NodeThreads implements AutoCloseable {
 
     /** Returns a scheduled executor with one thread, and more while it hangs. */
     private ScheduledExecutorService maintenance(String name) {
-        HungThreads hung = new HungThreads(UPKEEP_LOOK);
+        HungThreadReplacer hung = new HungThreadReplacer(UPKEEP_LOOK);
         return watched(scheduled(name, Optional.of(hung)), hung, UPKEEP_LOOK);
     }
 
     /** Returns a pool for tasks that use the disk. Threads that hang do not count. */
     private ExecutorService diskPool(String name, int threads) {
-        HungThreads hung = new HungThreads(LOOK);
+        HungThreadReplacer hung = new HungThreadReplacer(LOOK);
         return watched(pool(name, threads, Optional.of(hung)), hung, LOOK);
     }
 
-    private <T extends ThreadPoolExecutor> T watched(T pool, HungThreads hung, Duration interval) {
+    private <T extends ThreadPoolExecutor> T watched(
+            T pool, HungThreadReplacer hung, Duration interval) {
         var _ =
                 timer.scheduleWithFixedDelay(
                         () -> hung.replaceIn(pool),
@@ -120,18 +121,19 @@ final class NodeThreads implements AutoCloseable {
         return scheduled(name, Optional.empty());
     }
 
-    private static ScheduledThreadPoolExecutor scheduled(String name, Optional<HungThreads> hung) {
+    private static ScheduledThreadPoolExecutor scheduled(
+            String name, Optional<HungThreadReplacer> hung) {
         ScheduledThreadPoolExecutor executor =
                 new ScheduledThreadPoolExecutor(1, named(name)) {
                     @Override
                     protected void beforeExecute(Thread thread, Runnable task) {
-                        hung.ifPresent(HungThreads::taskBegins);
+                        hung.ifPresent(HungThreadReplacer::taskBegins);
                     }
 
                     @Override
                     protected void afterExecute(Runnable task, Throwable thrown) {
                         super.afterExecute(task, thrown);
-                        hung.ifPresent(HungThreads::taskEnded);
+                        hung.ifPresent(HungThreadReplacer::taskEnded);
                         sayWhatFailed(task);
                     }
 
@@ -194,7 +196,8 @@ final class NodeThreads implements AutoCloseable {
         return pool(name, threads, Optional.empty());
     }
 
-    private static ThreadPoolExecutor pool(String name, int threads, Optional<HungThreads> hung) {
+    private static ThreadPoolExecutor pool(
+            String name, int threads, Optional<HungThreadReplacer> hung) {
         ThreadPoolExecutor executor =
                 new ThreadPoolExecutor(
                         threads,
@@ -205,12 +208,12 @@ final class NodeThreads implements AutoCloseable {
                         named(name)) {
                     @Override
                     protected void beforeExecute(Thread thread, Runnable task) {
-                        hung.ifPresent(HungThreads::taskBegins);
+                        hung.ifPresent(HungThreadReplacer::taskBegins);
                     }
 
                     @Override
                     protected void afterExecute(Runnable task, Throwable thrown) {
-                        hung.ifPresent(HungThreads::taskEnded);
+                        hung.ifPresent(HungThreadReplacer::taskEnded);
                     }
                 };
         executor.allowCoreThreadTimeOut(true);

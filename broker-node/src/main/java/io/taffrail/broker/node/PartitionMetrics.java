@@ -10,9 +10,9 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import io.prometheus.metrics.model.snapshots.MetricSnapshots;
 import io.taffrail.api.v1.ClusterHealth;
 import io.taffrail.broker.admin.health.AssignmentHealth;
-import io.taffrail.broker.admin.health.HealthFigures;
+import io.taffrail.broker.admin.health.PartitionHealthCounts;
 import io.taffrail.broker.admin.health.PartitionLoss;
-import io.taffrail.broker.replication.LedPartition;
+import io.taffrail.broker.replication.LeaderPartitionStats;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.ArrayList;
@@ -36,13 +36,13 @@ final class PartitionMetrics implements MultiCollector {
     /** Maximum number of partitions that a broker lists, and of offline ones on a controller. */
     static final int LISTED = 100;
 
-    private static final Comparator<LedPartition> WORST_FIRST =
-            Comparator.comparing((LedPartition each) -> !each.metadata().isUnderMinIsr())
+    private static final Comparator<LeaderPartitionStats> WORST_FIRST =
+            Comparator.comparing((LeaderPartitionStats each) -> !each.metadata().isUnderMinIsr())
                     .thenComparing(each -> !each.metadata().isUnderReplicated())
                     .thenComparing(each -> each.partition().topic())
                     .thenComparingInt(each -> each.partition().partition());
 
-    private final Optional<Supplier<Collection<LedPartition>>> led;
+    private final Optional<Supplier<Collection<LeaderPartitionStats>>> led;
     private final Optional<Supplier<MetadataImage>> cluster;
 
     /**
@@ -53,7 +53,7 @@ final class PartitionMetrics implements MultiCollector {
      *     otherwise {@link MetadataImage#EMPTY}; empty if it is no controller
      */
     PartitionMetrics(
-            Optional<Supplier<Collection<LedPartition>>> led,
+            Optional<Supplier<Collection<LeaderPartitionStats>>> led,
             Optional<Supplier<MetadataImage>> cluster) {
         this.led = led;
         this.cluster = cluster;
@@ -79,7 +79,7 @@ final class PartitionMetrics implements MultiCollector {
     // Partitions that this broker leads
 
     private static void addLed(
-            Collection<LedPartition> partitions,
+            Collection<LeaderPartitionStats> partitions,
             List<MetricSnapshot> metrics,
             Map<Labels, Integer> offline) {
         metrics.add(
@@ -92,7 +92,7 @@ final class PartitionMetrics implements MultiCollector {
                         "taffrail_partitions_at_min_isr",
                         "Partitions led by this broker that refuse writes with acks=all if they"
                                 + " lose one more replica",
-                        count(partitions, LedPartition::isAtMinIsr)));
+                        count(partitions, LeaderPartitionStats::isAtMinIsr)));
         metrics.add(
                 total(
                         "taffrail_partitions_under_min_isr",
@@ -104,14 +104,18 @@ final class PartitionMetrics implements MultiCollector {
                         "taffrail_replication_lag_records",
                         "Records that the slowest followers lack, sum of the partitions led by"
                                 + " this broker",
-                        partitions.stream().mapToLong(LedPartition::lagRecords).sum()));
+                        partitions.stream().mapToLong(LeaderPartitionStats::lagRecords).sum()));
         metrics.add(
                 total(
                         "taffrail_replication_lag_seconds",
                         "Longest time since a follower of this broker last had all records of a"
                                 + " partition",
-                        seconds(partitions.stream().mapToLong(LedPartition::lagNanos).max())));
-        List<LedPartition> listed = partitions.stream().sorted(WORST_FIRST).limit(LISTED).toList();
+                        seconds(
+                                partitions.stream()
+                                        .mapToLong(LeaderPartitionStats::lagNanos)
+                                        .max())));
+        List<LeaderPartitionStats> listed =
+                partitions.stream().sorted(WORST_FIRST).limit(LISTED).toList();
         metrics.add(
                 total(
                         "taffrail_partitions_unlisted",
@@ -123,7 +127,8 @@ final class PartitionMetrics implements MultiCollector {
         listed.forEach(each -> offline.put(labels(each), 0));
     }
 
-    private static long count(Collection<LedPartition> partitions, Predicate<LedPartition> which) {
+    private static long count(
+            Collection<LeaderPartitionStats> partitions, Predicate<LeaderPartitionStats> which) {
         return partitions.stream().filter(which).count();
     }
 
@@ -132,13 +137,13 @@ final class PartitionMetrics implements MultiCollector {
     }
 
     /** Partitions with metrics of their own. */
-    private record Listed(List<LedPartition> partitions) {
+    private record Listed(List<LeaderPartitionStats> partitions) {
         List<MetricSnapshot> metrics() {
             return List.of(
                     each(
                             "taffrail_partition_log_end_offset",
                             "Offset that the next record of the partition will get",
-                            LedPartition::logEndOffset),
+                            LeaderPartitionStats::logEndOffset),
                     each(
                             "taffrail_partition_high_watermark",
                             "Offset below which all records of the partition are committed; NaN"
@@ -150,7 +155,7 @@ final class PartitionMetrics implements MultiCollector {
                     each(
                             "taffrail_partition_lag_records",
                             "Records that the slowest follower of the partition lacks",
-                            LedPartition::lagRecords),
+                            LeaderPartitionStats::lagRecords),
                     flag(
                             "taffrail_partition_under_replicated",
                             "1 if the partition has a replica outside the ISR, else 0",
@@ -159,7 +164,7 @@ final class PartitionMetrics implements MultiCollector {
                             "taffrail_partition_at_min_isr",
                             "1 if the partition refuses writes with acks=all after the loss of one"
                                     + " more replica, else 0",
-                            LedPartition::isAtMinIsr),
+                            LeaderPartitionStats::isAtMinIsr),
                     flag(
                             "taffrail_partition_under_min_isr",
                             "1 if the partition refuses writes with acks=all, because the ISR is"
@@ -167,12 +172,13 @@ final class PartitionMetrics implements MultiCollector {
                             each -> each.metadata().isUnderMinIsr()));
         }
 
-        private MetricSnapshot flag(String name, String help, Predicate<LedPartition> value) {
+        private MetricSnapshot flag(
+                String name, String help, Predicate<LeaderPartitionStats> value) {
             return each(name, help, each -> value.test(each) ? 1 : 0);
         }
 
         private MetricSnapshot each(
-                String name, String help, ToDoubleFunction<LedPartition> value) {
+                String name, String help, ToDoubleFunction<LeaderPartitionStats> value) {
             return gauge(
                     name,
                     help,
@@ -186,7 +192,7 @@ final class PartitionMetrics implements MultiCollector {
 
     private static void addCluster(
             MetadataImage image, List<MetricSnapshot> metrics, Map<Labels, Integer> offline) {
-        ClusterHealth health = HealthFigures.of(image);
+        ClusterHealth health = PartitionHealthCounts.of(image);
         metrics.add(
                 ofCluster(
                         "partitions_offline",
@@ -252,7 +258,7 @@ final class PartitionMetrics implements MultiCollector {
 
     // Snapshots
 
-    private static Labels labels(LedPartition led) {
+    private static Labels labels(LeaderPartitionStats led) {
         return labels(led.partition().topic(), led.partition().partition());
     }
 

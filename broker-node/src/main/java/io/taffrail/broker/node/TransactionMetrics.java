@@ -4,7 +4,7 @@ package io.taffrail.broker.node;
 import io.micrometer.core.instrument.Gauge;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.taffrail.broker.replication.api.PartitionLeader;
-import io.taffrail.logstore.transaction.UndecidedShare;
+import io.taffrail.logstore.transaction.OpenTransactionPart;
 import io.taffrail.model.Clock;
 import java.util.List;
 import java.util.function.Supplier;
@@ -39,13 +39,15 @@ final class TransactionMetrics {
                 .register(registry);
     }
 
-    private Stream<UndecidedShare> open() {
+    private Stream<OpenTransactionPart> open() {
         return leaders.get().stream().flatMap(leader -> leader.shares().open().stream());
     }
 
     private double oldestAgeSeconds() {
         long nowMs = clock.wallMs();
-        return (nowMs - open().mapToLong(UndecidedShare::appendTimeMs).reduce(nowMs, Math::min))
+        return (nowMs
+                        - open().mapToLong(OpenTransactionPart::appendTimeMs)
+                                .reduce(nowMs, Math::min))
                 / 1_000.0;
     }
 }

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.replication.api.ClientTraffic;
 import io.taffrail.broker.replication.api.ReadableReplica;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.ReplicaListeners;
 import io.taffrail.broker.replication.decide.ServingFollowers;
-import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.ReplicaTier;
 import io.taffrail.broker.transport.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
@@ -45,7 +45,7 @@ final class FollowerReads implements ReadableReplica {
                             LogError.NOT_LEADER, "this follower serves no readers at present"));
 
     private final PartitionLog log;
-    private final Supplier<Optional<PartitionTier>> tier;
+    private final Supplier<Optional<ReplicaTier>> tier;
     private final int brokerId;
     private final int leaderEpoch;
     private final LogQueues queues;
@@ -69,7 +69,7 @@ final class FollowerReads implements ReadableReplica {
             PartitionLog log,
             PartitionEntry entry,
             int partitionCount,
-            Supplier<Optional<PartitionTier>> tier,
+            Supplier<Optional<ReplicaTier>> tier,
             Runnable acknowledge) {
         this.clock = environment.clock();
         this.acknowledge = acknowledge;
@@ -168,7 +168,7 @@ final class FollowerReads implements ReadableReplica {
     }
 
     @Override
-    public Optional<PartitionTier> tier() {
+    public Optional<ReplicaTier> tier() {
         return tier.get();
     }
 
@@ -236,7 +236,7 @@ final class FollowerReads implements ReadableReplica {
     }
 
     @Override
-    public Subscription subscribe(Runnable listener) {
+    public ListenerRegistration subscribe(Runnable listener) {
         if (!hadReader) {
             hadReader = true;
             acknowledge.run(); // asks the leader for the marks that it has held back

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
+import io.taffrail.broker.replication.api.LeaderOffsets;
 import io.taffrail.broker.replication.api.ReadableReplica;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.ReplicaFaults;
 import io.taffrail.broker.replication.api.ReplicaListeners;
-import io.taffrail.broker.replication.api.ReplicaMarks;
 import io.taffrail.broker.replication.api.ReplicationTarget;
 import io.taffrail.broker.replication.api.RoleFence;
-import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
 import io.taffrail.broker.replication.decide.FollowerState;
-import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.ReplicaTier;
 import io.taffrail.logstore.FollowerAppendResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RestartPoint;
@@ -52,7 +52,7 @@ final class FollowerReplica implements ReplicationTarget {
     private final ReplicaListeners listeners = new ReplicaListeners();
 
     private final FollowerReads reads;
-    private final FollowerHorizon horizon;
+    private final FollowerTombstoneHorizon horizon;
     private final FollowerRestore restoration;
     private final RoleFence fence = new RoleFence();
     private final Object lock = new Object();
@@ -83,7 +83,7 @@ final class FollowerReplica implements ReplicationTarget {
             PartitionLog log,
             PartitionEntry entry,
             int partitionCount,
-            Supplier<Optional<PartitionTier>> tier,
+            Supplier<Optional<ReplicaTier>> tier,
             LongSupplier subscriptions,
             Runnable onCaughtUp) {
         this.environment = environment;
@@ -93,7 +93,7 @@ final class FollowerReplica implements ReplicationTarget {
         this.leaderEpoch = entry.leaderEpoch();
         this.subscriptions = subscriptions;
         this.onCaughtUp = onCaughtUp;
-        this.horizon = new FollowerHorizon(log, environment.blocking());
+        this.horizon = new FollowerTombstoneHorizon(log, environment.blocking());
         this.restoration = new FollowerRestore(log, fence, lock);
         this.reads =
                 new FollowerReads(environment, log, entry, partitionCount, tier, listeners::tell);
@@ -189,7 +189,7 @@ final class FollowerReplica implements ReplicationTarget {
     // Opening
 
     @Override
-    public CompletableFuture<FollowerOpen> open() {
+    public CompletableFuture<FollowerOpenRequest> open() {
         // A damaged leader may be unable to send again what this replica gives up (P19).
         if (!requested && horizon.mayMissMarker() && !entry.hasDamagedLeader()) {
             return CompletableFuture.supplyAsync(
@@ -229,14 +229,14 @@ final class FollowerReplica implements ReplicationTarget {
         restoration.run();
     }
 
-    private CompletableFuture<FollowerOpen> request() {
+    private CompletableFuture<FollowerOpenRequest> request() {
         requested = true;
-        FollowerOpen open;
+        FollowerOpenRequest open;
         synchronized (lock) {
             state.opening(subscriptions.getAsLong());
             subscription = state.subscription();
             open =
-                    new FollowerOpen(
+                    new FollowerOpenRequest(
                             environment.brokerId(),
                             environment.brokerEpoch().getAsLong(),
                             state.subscription(),
@@ -540,7 +540,7 @@ final class FollowerReplica implements ReplicationTarget {
     }
 
     @Override
-    public void marks(long subscription, ReplicaMarks marks) {
+    public void marks(long subscription, LeaderOffsets marks) {
         long formerStart = log.logStartOffset();
         boolean firstTime = change(() -> takeMarks(subscription, marks)).orElse(false);
         if (change(() -> serve(subscription, marks)).orElse(false)
@@ -553,7 +553,7 @@ final class FollowerReplica implements ReplicationTarget {
     }
 
     /** Passes the leader's high watermark on to readers. Returns whether they see a change. */
-    private boolean serve(long subscription, ReplicaMarks marks) {
+    private boolean serve(long subscription, LeaderOffsets marks) {
         if (!state.isCurrent(subscription) || !state.isFollowing() || offered.isPresent()) {
             return false;
         }
@@ -574,7 +574,7 @@ final class FollowerReplica implements ReplicationTarget {
     }
 
     /** Returns whether the marks show for the first time that this replica has caught up. */
-    private boolean takeMarks(long subscription, ReplicaMarks marks) {
+    private boolean takeMarks(long subscription, LeaderOffsets marks) {
         if (!state.isCurrent(subscription) || !state.isFollowing()) {
             return false;
         }
@@ -631,11 +631,11 @@ final class FollowerReplica implements ReplicationTarget {
     }
 
     @Override
-    public Vouched vouched() {
+    public AcknowledgedState vouched() {
         // Read this first. If the log is truncated after that, the leader ignores the
         // acknowledgement, because it belongs to an old subscription.
         long number = subscription;
-        return new Vouched(
+        return new AcknowledgedState(
                 number,
                 Math.min(log.durableEndOffset(), offeredEndOffset()),
                 log.logStartOffset(),
@@ -644,7 +644,7 @@ final class FollowerReplica implements ReplicationTarget {
     }
 
     @Override
-    public Subscription subscribe(Runnable action) {
+    public ListenerRegistration subscribe(Runnable action) {
         return listeners.subscribe(action);
     }
 }

@@ -18,7 +18,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Repair of a log before its replica leads, when no other replica can fill it (P19). The metadata
- * thread decides, and {@link #run} is one of its {@link DiskSteps}.
+ * thread decides, and {@link #run} is one of its {@link MetadataDiskTasks}.
  */
 final class LeaderSalvage {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderSalvage.class);

@@ -4,7 +4,7 @@ package io.taffrail.broker.replication;
 import io.taffrail.broker.replication.api.FlushObserver;
 import io.taffrail.broker.replication.api.ReplicaFaults;
 import io.taffrail.broker.replication.leader.LeaderReplica;
-import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.ReplicaTier;
 import io.taffrail.logstore.LogListener;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.recovery.DamagedRange;
@@ -33,10 +33,10 @@ final class LocalReplica implements LogListener {
     private final TopicPartition partition;
     private final ReplicaFaults faults;
     private final FlushObserver flushes;
-    private final UpkeepQueues.Member upkeep;
+    private final MaintenanceQueues.Member upkeep;
     private final Optional<TierId> restoredAs;
     private final ReplicaHealth health;
-    private final CheckpointPace checkpointPace = new CheckpointPace();
+    private final LogCheckpointSchedule checkpointPace = new LogCheckpointSchedule();
     private final AtomicBoolean gainedReplica = new AtomicBoolean();
     private volatile PartitionLog log; // null until it is open, or if it cannot be opened
     private volatile LeaderReplica leader; // null while another broker leads
@@ -44,7 +44,7 @@ final class LocalReplica implements LogListener {
     private volatile String unavailable; // null unless the log failed
     private volatile PartitionEntry entry;
     private volatile boolean areGroupsChecked;
-    private volatile Optional<PartitionTier> tier = Optional.empty();
+    private volatile Optional<ReplicaTier> tier = Optional.empty();
     private volatile CompletableFuture<Void> quiet = CompletableFuture.completedFuture(null);
 
     LocalReplica(
@@ -53,7 +53,7 @@ final class LocalReplica implements LogListener {
             Optional<TierId> restoredAs,
             ReplicaFaults faults,
             FlushObserver flushes,
-            UpkeepQueues queues) {
+            MaintenanceQueues queues) {
         this.partition = partition;
         this.entry = entry;
         this.restoredAs = restoredAs;
@@ -67,11 +67,11 @@ final class LocalReplica implements LogListener {
         return health;
     }
 
-    UpkeepQueues.Member upkeep() {
+    MaintenanceQueues.Member upkeep() {
         return upkeep;
     }
 
-    CheckpointPace checkpointPace() {
+    LogCheckpointSchedule checkpointPace() {
         return checkpointPace;
     }
 
@@ -118,11 +118,11 @@ final class LocalReplica implements LogListener {
     }
 
     /** Returns the tier, or empty if the topic is not tiered. */
-    Optional<PartitionTier> tier() {
+    Optional<ReplicaTier> tier() {
         return tier;
     }
 
-    void tier(Optional<PartitionTier> changed) {
+    void tier(Optional<ReplicaTier> changed) {
         tier = changed;
         upkeep.changed();
     }
@@ -230,7 +230,7 @@ final class LocalReplica implements LogListener {
     @Override
     public void changed(PartitionLog from) {
         upkeep.changed();
-        tier.ifPresent(PartitionTier::onLogChanged);
+        tier.ifPresent(ReplicaTier::onLogChanged);
     }
 
     @Override

@@ -2,15 +2,15 @@
 package io.taffrail.broker.replication;
 
 import io.taffrail.broker.MemoryPlan;
+import io.taffrail.broker.replication.api.PartitionLocator;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.replication.api.PartitionQuery;
-import io.taffrail.broker.replication.api.Partitions;
 import io.taffrail.broker.replication.api.ReadableReplica;
 import io.taffrail.broker.replication.leader.LeaderReplica;
-import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.ReplicaTier;
 import io.taffrail.broker.replication.tier.TierLeadership;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.state.metadata.MissingTopic;
+import io.taffrail.broker.state.metadata.MissingTopicErrors;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -28,19 +28,19 @@ import java.util.concurrent.atomic.AtomicInteger;
  * Lookup of partition leaders in the metadata. Waits where that may help: for newer metadata (P14),
  * and for a log that is being opened.
  */
-public final class PartitionFinder implements Partitions {
+public final class PartitionFinder implements PartitionLocator {
     private static final Duration WAIT_FOR_LEADER = Duration.ofSeconds(2);
     private static final Duration WAIT_FOR_CONTROLLER = Duration.ofSeconds(1);
 
     private final AtomicInteger waiting = new AtomicInteger();
     private final int brokerId;
     private final ClusterView cluster;
-    private final Replicas replicas;
+    private final ReplicaSupervisor replicas;
     private final long maxWaiting;
     private volatile LogFailure closed;
 
     public PartitionFinder(
-            int brokerId, ClusterView cluster, Replicas replicas, MemoryPlan memory) {
+            int brokerId, ClusterView cluster, ReplicaSupervisor replicas, MemoryPlan memory) {
         this.brokerId = brokerId;
         this.cluster = cluster;
         this.replicas = replicas;
@@ -191,7 +191,8 @@ public final class PartitionFinder implements Partitions {
         }
         Optional<PartitionEntry> known = partition(query, image);
         if (known.isEmpty()) {
-            return new PartitionLookup.Failed(MissingTopic.failure(image, unknown(query, image)));
+            return new PartitionLookup.Failed(
+                    MissingTopicErrors.failure(image, unknown(query, image)));
         }
         PartitionEntry partition = known.get();
         if (partition.leaderEpoch() < query.leaderEpoch().orElse(0)) {
@@ -220,7 +221,7 @@ public final class PartitionFinder implements Partitions {
                 replica.flatMap(LocalReplica::unavailable)
                         .or(() ->
                                 replica.flatMap(LocalReplica::tier)
-                                        .flatMap(PartitionTier::leadership)
+                                        .flatMap(ReplicaTier::leadership)
                                         .flatMap(TierLeadership::obstacle))
                         .orElse(
                                 cluster.image()

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication;
 
-import static io.taffrail.broker.replication.UpkeepQueue.AGAIN;
-import static io.taffrail.broker.replication.UpkeepQueue.WHEN_WOKEN;
+import static io.taffrail.broker.replication.MaintenanceQueue.AGAIN;
+import static io.taffrail.broker.replication.MaintenanceQueue.WHEN_WOKEN;
 
-import io.taffrail.broker.replication.hold.Holds;
+import io.taffrail.broker.replication.hold.RetentionHolds;
 import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.logstore.LogCompactor;
 import io.taffrail.logstore.PartitionLog;
@@ -52,8 +52,8 @@ public final class ReplicaCompaction implements AutoCloseable {
 
     private record Running(TopicPartition partition, LogCompactor compactor) {}
 
-    private final Replicas replicas;
-    private final UpkeepQueue<LocalReplica> queue;
+    private final ReplicaSupervisor replicas;
+    private final MaintenanceQueue<LocalReplica> queue;
     private final Clock clock;
     private final RetentionClock retentionClock;
     private final Executor thread;
@@ -66,7 +66,7 @@ public final class ReplicaCompaction implements AutoCloseable {
 
     /** Starts to look for work at each {@code interval}, on an executor with one thread. */
     public ReplicaCompaction(
-            Replicas replicas,
+            ReplicaSupervisor replicas,
             RetentionClock retentionClock,
             Duration interval,
             ScheduledExecutorService thread) {
@@ -151,7 +151,7 @@ public final class ReplicaCompaction implements AutoCloseable {
         return AGAIN;
     }
 
-    private void onAnswer(LocalReplica replica, PartitionLog log, Holds.OfGroups groups) {
+    private void onAnswer(LocalReplica replica, PartitionLog log, RetentionHolds.OfGroups groups) {
         if (groups.isChecked()) {
             replica.onGroupsChecked();
         }
@@ -167,7 +167,7 @@ public final class ReplicaCompaction implements AutoCloseable {
         }
         long startNanos = clock.nanoTime();
         Failed last = failed.get(log);
-        if (ReplicaUpkeep.awaitsRepair(log)
+        if (ReplicaMaintenance.awaitsRepair(log)
                 || (last != null && startNanos - last.retryAtNanos < 0)) {
             return AGAIN;
         }

@@ -13,13 +13,13 @@ import java.util.stream.Stream;
 public final class ReplicaCounts {
     private final int brokerId;
     private final ReplicaMap replicas;
-    private final UpkeepQueue<LocalReplica> resized;
+    private final MaintenanceQueue<LocalReplica> resized;
 
     // Guarded by this
     private final Map<LocalReplica, Long> countedBytes = new HashMap<>();
     private long logBytes;
 
-    ReplicaCounts(int brokerId, ReplicaMap replicas, UpkeepQueue<LocalReplica> resized) {
+    ReplicaCounts(int brokerId, ReplicaMap replicas, MaintenanceQueue<LocalReplica> resized) {
         this.brokerId = brokerId;
         this.replicas = replicas;
         this.resized = resized;
@@ -36,12 +36,12 @@ public final class ReplicaCounts {
     }
 
     /** Returns the state of the partitions that this broker leads, each of them once. */
-    public Collection<LedPartition> led() {
+    public Collection<LeaderPartitionStats> led() {
         // By name, because a deleted topic may be seen together with its successor of that name.
-        Map<String, LedPartition> led = new HashMap<>();
+        Map<String, LeaderPartitionStats> led = new HashMap<>();
         for (LocalReplica replica : replicas.all()) {
             replica.leader()
-                    .map(leader -> LedPartition.of(replica.entry(), leader))
+                    .map(leader -> LeaderPartitionStats.of(replica.entry(), leader))
                     .ifPresent(each -> led.put(each.partition().toString(), each));
         }
         return led.values();
@@ -90,7 +90,7 @@ public final class ReplicaCounts {
             long bytes = replica.log().map(PartitionLog::sizeBytes).orElse(0L);
             countedBytes.put(replica, bytes);
             logBytes += bytes;
-            return UpkeepQueue.WHEN_WOKEN;
+            return MaintenanceQueue.WHEN_WOKEN;
         });
         return logBytes;
     }

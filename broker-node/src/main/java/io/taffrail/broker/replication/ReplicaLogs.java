@@ -16,13 +16,13 @@ import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.inspect.LogFiles;
 import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.producer.ProducerLimit;
-import io.taffrail.logstore.recovery.CleanMark;
+import io.taffrail.logstore.recovery.CleanShutdownMarker;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
-import io.taffrail.model.cluster.StandIn;
+import io.taffrail.model.cluster.StandInDirectory;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TierMark;
 import java.io.IOException;
@@ -82,7 +82,7 @@ public final class ReplicaLogs {
         this.directory = directory;
         this.appliedAtStart = directory.appliedMetadata();
         this.cleanEndOffsets =
-                directory.cleanMark().filter(this::counts).map(CleanMark::endOffsets);
+                directory.cleanMark().filter(this::counts).map(CleanShutdownMarker::endOffsets);
         this.knownEnds = new ConcurrentHashMap<>(cleanEndOffsets.orElse(Map.of()));
     }
 
@@ -90,7 +90,7 @@ public final class ReplicaLogs {
      * Returns whether a clean mark is valid. A mark of an earlier registration comes from an old
      * copy of the disk (P3).
      */
-    private boolean counts(CleanMark mark) {
+    private boolean counts(CleanShutdownMarker mark) {
         return directory.brokerEpoch().equals(OptionalLong.of(mark.brokerEpoch()));
     }
 
@@ -123,7 +123,7 @@ public final class ReplicaLogs {
         return !(isThere && LogFiles.isLog(files, pathOf(partition)) && hasBytes(pathOf(partition)))
                 && (replica.placedIndex() <= appliedAtStart.index()
                         // Stored data: formats 1 and 2 brought directories back this way.
-                        || StandIn.replacedLastMember(entry, replica));
+                        || StandInDirectory.replacedLastMember(entry, replica));
     }
 
     /**
@@ -155,7 +155,7 @@ public final class ReplicaLogs {
             ReplicaEntry replica,
             boolean beginsEmpty)
             throws IOException {
-        FormerLog former = new FormerLog(files, pathOf(partition));
+        StaleCompactedLog former = new StaleCompactedLog(files, pathOf(partition));
         if (beginsEmpty && isNewlyPlaced(replica)) {
             former.mark();
         }

@@ -17,7 +17,7 @@ import org.slf4j.LoggerFactory;
  * Repair of faulty replicas. A log is truncated where its damage begins, and the leader fills it
  * again. The replica keeps the removed entries meanwhile ({@link KeptEntries}). The repair waits
  * until the metadata contains the fault and the replica is in neither ISR nor ELR (P19). The
- * metadata thread decides, and {@link #run} is one of its {@link DiskSteps}.
+ * metadata thread decides, and {@link #run} is one of its {@link MetadataDiskTasks}.
  */
 final class ReplicaRepair {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaRepair.class);

@@ -4,7 +4,7 @@ package io.taffrail.broker.replication;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.decide.ClusterMembers;
-import io.taffrail.broker.replication.leader.DoubtfulShares;
+import io.taffrail.broker.replication.leader.InDoubtTransactionParts;
 import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.LogError;
@@ -119,7 +119,7 @@ final class ReplicaRoles {
                             log,
                             entry,
                             topic.partitions().size(),
-                            DoubtfulShares.of(entry, image.tiers().backups()),
+                            InDoubtTransactionParts.of(entry, image.tiers().backups()),
                             new Members(),
                             replica::tier,
                             busy::add);

@@ -2,7 +2,7 @@
 package io.taffrail.broker.replication;
 
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
-import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.ReplicaTier;
 import io.taffrail.broker.state.directory.TierMarkFile;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RestartPoint;
@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Tiers of the replicas, as the metadata says. The metadata thread decides, and the methods that
- * block are its {@link DiskSteps}.
+ * block are its {@link MetadataDiskTasks}.
  */
 final class ReplicaTiering {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaTiering.class);
@@ -41,16 +41,16 @@ final class ReplicaTiering {
     void follow(LocalReplica replica, MetadataImage image) {
         Optional<TierId> wanted =
                 image.tiers().of(replica.partition().topicId()).map(TopicTier::tierId);
-        if (wanted.equals(replica.tier().map(PartitionTier::tierId))) {
+        if (wanted.equals(replica.tier().map(ReplicaTier::tierId))) {
             replica.tier().ifPresent(tier -> tier.follow(image));
             return;
         }
-        replica.tier().ifPresent(PartitionTier::close);
+        replica.tier().ifPresent(ReplicaTier::close);
         replica.tier(wanted.map(any -> environment.tiers().open(replica.partition(), image)));
     }
 
     void forget(LocalReplica replica) {
-        replica.tier().ifPresent(PartitionTier::close);
+        replica.tier().ifPresent(ReplicaTier::close);
         marks.remove(replica);
     }
 
@@ -65,7 +65,7 @@ final class ReplicaTiering {
     }
 
     /** Returns the step that writes the replica's tier into its directory, if that is due. */
-    Optional<DiskSteps.Step> marking(LocalReplica replica, MetadataImage image) {
+    Optional<MetadataDiskTasks.Step> marking(LocalReplica replica, MetadataImage image) {
         if (replica.log().isEmpty()) {
             return Optional.empty();
         }

@@ -120,7 +120,10 @@ final class AuditLog implements AutoCloseable {
 
     /** Logs an administrative request that was allowed, with the status of its answer. */
     void changed(
-            Subject subject, Status.Code result, Optional<ItemResults> items, Message request) {
+            Subject subject,
+            Status.Code result,
+            Optional<ItemResultSummary> items,
+            Message request) {
         Map<String, Object> line = line(subject, "change", result.name());
         items.ifPresent(results -> {
             line.put("items", results.items());
@@ -174,13 +177,13 @@ final class AuditLog implements AutoCloseable {
         String why =
                 String.valueOf(root.getMessage()).startsWith("not an SSL")
                         ? "not TLS"
-                        : AuditedTrust.refusedIn(cause)
+                        : AuditingCertificateTrust.refusedIn(cause)
                                         .map(shown -> shown + " is refused: ")
                                         .orElse("")
                                 + root;
         refused(
-                new Subject(Caller.ANONYMOUS, address, port + " handshake"),
-                Caller.unknown(why).failure());
+                new Subject(CallerIdentity.ANONYMOUS, address, port + " handshake"),
+                CallerIdentity.unknown(why).failure());
     }
 
     /** Queues a task for the writer. If there is no room, counts a loss and returns false. */

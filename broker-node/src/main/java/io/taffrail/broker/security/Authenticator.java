@@ -40,7 +40,7 @@ final class Authenticator implements AutoCloseable {
                     attributes.get(Grpc.TRANSPORT_ATTR_SSL_SESSION),
                     ((InetSocketAddress) attributes.get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR))
                             .getAddress(),
-                    attributes.get(Connections.KEY).isLocal());
+                    attributes.get(ConnectionThrottle.KEY).isLocal());
         }
 
         boolean maySendSecrets() {
@@ -50,14 +50,14 @@ final class Authenticator implements AutoCloseable {
 
     private final SecurityConfig config;
     private final ClientCertificates certificates;
-    private final Passwords passwords;
+    private final PasswordVerifier passwords;
     private final Supplier<AccessPolicy> policy;
     private final Optional<TokenVerifier> tokens;
 
     Authenticator(
             SecurityConfig config,
             ClientCertificates certificates,
-            Passwords passwords,
+            PasswordVerifier passwords,
             Supplier<AccessPolicy> policy,
             Clock clock,
             MemoryPlan memory)
@@ -77,14 +77,14 @@ final class Authenticator implements AutoCloseable {
      *
      * @param authorization value of that header, or null
      */
-    CompletableFuture<Caller> identify(Peer peer, String authorization) {
+    CompletableFuture<CallerIdentity> identify(Peer peer, String authorization) {
         try {
             if (authorization != null && peer.maySendSecrets()) {
                 return byToken(
                         peer,
                         tokenIn(authorization)
                                 .orElseThrow(() ->
-                                        Caller.unknown(
+                                        CallerIdentity.unknown(
                                                 "the header authorization must be 'Bearer TOKEN'")));
             }
             if (peer.session != null) {
@@ -94,9 +94,9 @@ final class Authenticator implements AutoCloseable {
                                 : certificates.ofVerified(peer.session));
             }
             if (!config.acceptsPlaintext()) {
-                throw Caller.unknown("this node serves only TLS");
+                throw CallerIdentity.unknown("this node serves only TLS");
             }
-            return completedFuture(Caller.PLAINTEXT);
+            return completedFuture(CallerIdentity.PLAINTEXT);
         } catch (RefusedException e) {
             return failedFuture(e);
         }
@@ -121,7 +121,7 @@ final class Authenticator implements AutoCloseable {
     }
 
     /** Returns the caller of a user's key, a name with a password, or a JSON Web Token. */
-    CompletableFuture<Caller> byToken(Peer peer, String token) throws RefusedException {
+    CompletableFuture<CallerIdentity> byToken(Peer peer, String token) throws RefusedException {
         if (token.startsWith(UserKey.PREFIX)) {
             return completedFuture(passwords.checkKey(token).caller());
         }
@@ -132,17 +132,17 @@ final class Authenticator implements AutoCloseable {
                     .thenApply(UserKey::caller);
         }
         return tokens.orElseThrow(() ->
-                        Caller.unknown(
+                        CallerIdentity.unknown(
                                 "the token is not NAME:PASSWORD, and this node accepts no other tokens, because jwt.issuer is not set"))
                 .verify(token)
                 .thenCompose(verified -> callerOf(verified, peer));
     }
 
-    private CompletableFuture<Caller> callerOf(VerifiedToken token, Peer peer) {
+    private CompletableFuture<CallerIdentity> callerOf(VerifiedToken token, Peer peer) {
         try {
-            Caller caller = token.callerOn(peer.session);
+            CallerIdentity caller = token.callerOn(peer.session);
             if (!caller.isValidIn(policy.get())) {
-                throw Caller.unknown(
+                throw CallerIdentity.unknown(
                         caller.principal()
                                 + " is a user with a password, so a JSON Web Token cannot have this name");
             }

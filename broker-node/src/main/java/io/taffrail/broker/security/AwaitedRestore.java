@@ -5,7 +5,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.TopicEntry;
-import io.taffrail.model.tier.Backups;
+import io.taffrail.model.tier.BackupMetadata;
 import java.util.Optional;
 
 /**
@@ -28,7 +28,7 @@ record AwaitedRestore(boolean takesBackups) {
     }
 
     private boolean isPossible(MetadataImage image) {
-        Backups backups = image.tiers().backups();
+        BackupMetadata backups = image.tiers().backups();
         boolean isUnused = backups.origin().isEmpty() && !image.access().hasGrants();
         // A restore creates the users first, then the rules, and then the topics (B11).
         return takesBackups

@@ -5,8 +5,8 @@ import io.grpc.Context;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Permission;
+import io.taffrail.model.access.PrincipalRights;
 import io.taffrail.model.access.ResourceKind;
-import io.taffrail.model.access.Rights;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Consumer;
@@ -24,13 +24,14 @@ import java.util.function.Supplier;
  */
 public record CallRights(
         Optional<String> principal,
-        Supplier<Rights> rights,
+        Supplier<PrincipalRights> rights,
         Consumer<List<Permission>> onDenial,
         Consumer<LogFailure> onRefusal) {
     static final Context.Key<CallRights> KEY =
             Context.keyWithDefault(
                     "taffrail-rights",
-                    new CallRights(Optional.empty(), () -> Rights.ALL, denied -> {}, why -> {}));
+                    new CallRights(
+                            Optional.empty(), () -> PrincipalRights.ALL, denied -> {}, why -> {}));
 
     /**
      * Returns those of the call that this thread handles. A node without security gives all rights.
@@ -46,7 +47,7 @@ public record CallRights(
         if (principal.isEmpty() || rights.get().allows(needed)) {
             return Optional.empty();
         }
-        LogFailure why = new Caller(principal.get(), Long.MAX_VALUE).lacks(needed);
+        LogFailure why = new CallerIdentity(principal.get(), Long.MAX_VALUE).lacks(needed);
         onRefusal.accept(why);
         return Optional.of(why);
     }

@@ -23,7 +23,7 @@ import io.taffrail.model.RefusedException;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
-import io.taffrail.model.access.Rights;
+import io.taffrail.model.access.PrincipalRights;
 import java.util.Collection;
 import java.util.HashSet;
 import java.util.List;
@@ -45,29 +45,29 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
 
     private static final int PERMISSION_BYTES = 128;
 
-    private final Caller caller;
+    private final CallerIdentity caller;
     private final boolean isPaced; // by its caller
     private final MethodAccess access;
-    private final CallEvents<Q> events;
-    private final Accounts accounts;
+    private final PausableCallEvents<Q> events;
+    private final PrincipalAccounts accounts;
     private final AuditLog audit;
     private final AuditLog.Subject subject;
-    private final Connections.Link link;
-    private final Responses<Q, R> responses;
+    private final ConnectionThrottle.SecuredConnection link;
+    private final SecuredServerCall<Q, R> responses;
     private final ServerCall<Q, R> noticed;
-    private final Optional<PacedCall<Q, R>> paced;
-    private final ClientMemory.Holding memory;
+    private final Optional<ThrottledCall<Q, R>> paced;
+    private final ClientMemory.HeldMemory memory;
     private final Set<Permission> used = new HashSet<>();
     private final StreamRefusals refusals = new StreamRefusals();
 
     /** Administrative request whose result is not in the audit log yet. */
     private final AtomicReference<Message> unaudited = new AtomicReference<>();
 
-    private volatile Optional<ItemResults> itemResults = Optional.empty();
+    private volatile Optional<ItemResultSummary> itemResults = Optional.empty();
 
     private ServerCall.Listener<Q> handler; // set by start
     private Runnable onEnd; // set by start
-    private volatile Rights reviewed;
+    private volatile PrincipalRights reviewed;
     private AccessPolicy reviewedUsers; // null until the first review; on its thread
     private Future<?> delay = CompletableFuture.completedFuture(null);
     private volatile boolean halfClosed; // only then does a unary handler act
@@ -79,11 +79,11 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
 
     CheckedCall(
             ServerCall<Q, R> call,
-            Caller caller,
+            CallerIdentity caller,
             boolean isPaced,
             MethodAccess access,
-            CallEvents<Q> events,
-            Accounts accounts,
+            PausableCallEvents<Q> events,
+            PrincipalAccounts accounts,
             AuditLog audit) {
         this.caller = caller;
         this.isPaced = isPaced;
@@ -91,17 +91,17 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
         this.events = events;
         this.accounts = accounts;
         this.audit = audit;
-        this.link = call.getAttributes().get(Connections.KEY);
+        this.link = call.getAttributes().get(ConnectionThrottle.KEY);
         this.subject = AuditLog.Subject.of(caller.principal(), call);
-        this.responses = new Responses<>(call, this::maySend, this::auditChange);
+        this.responses = new SecuredServerCall<>(call, this::maySend, this::auditChange);
         this.noticed =
                 isPaced
-                        ? new QuotaNotices<>(responses, () -> accounts.of(caller).throttle())
+                        ? new ThrottleNoticeCall<>(responses, () -> accounts.of(caller).throttle())
                         : responses;
         this.paced =
-                counts(Throttle.Rate.BYTES_OUT)
+                counts(PrincipalThrottle.Rate.BYTES_OUT)
                         ? Optional.of(
-                                new PacedCall<>(
+                                new ThrottledCall<>(
                                         noticed,
                                         () -> accounts.of(caller).throttle(),
                                         isPaced,
@@ -135,7 +135,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
                         (call, none) -> starter.apply(call));
     }
 
-    private Rights rights() {
+    private PrincipalRights rights() {
         return accounts.of(caller).rights();
     }
 
@@ -218,13 +218,13 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
      * because their delay would end sessions.
      */
     private void throttle(Q request, MessageLite message, boolean namesResources) {
-        boolean waitsForBytes = first || counts(Throttle.Rate.BYTES_IN);
+        boolean waitsForBytes = first || counts(PrincipalThrottle.Rate.BYTES_IN);
         boolean isRenewal = message instanceof LeaseGroupRequest lease && lease.getLease() != 0;
         if (isRenewal || (!waitsForBytes && !namesResources)) {
             pass(request, message);
             return;
         }
-        Optional<Throttle.Rate> rate = waitsForBytes ? access.bytes() : Optional.empty();
+        Optional<PrincipalThrottle.Rate> rate = waitsForBytes ? access.bytes() : Optional.empty();
         int bytes =
                 request instanceof ParsedRequest own ? own.bytes() : message.getSerializedSize();
         long nanos;
@@ -247,7 +247,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
         delay = link.later(nanos, () -> events.resume(() -> pass(request, message)));
     }
 
-    private boolean counts(Throttle.Rate rate) {
+    private boolean counts(PrincipalThrottle.Rate rate) {
         return access.bytes().orElse(null) == rate;
     }
 
@@ -269,7 +269,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
         if (unaudited.get() != null) { // the rules may have changed since the last review
             missing(used).map(caller::lacks).ifPresent(this::revoke);
             if (!caller.isValidIn(accounts.image().access())) {
-                revoke(Passwords.wrong().failure());
+                revoke(PasswordVerifier.wrong().failure());
             }
         }
         if (!responses.hasEnded()) {
@@ -282,7 +282,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
 
     private boolean maySend(R response) {
         if (unaudited.get() != null) {
-            itemResults = ItemResults.of((Message) response);
+            itemResults = ItemResultSummary.of((Message) response);
         }
         // A member that takes over the id of another one can inherit partitions that it did not ask
         // for.
@@ -321,10 +321,10 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
     @SuppressWarnings("ReferenceEquality") // rights are the same object until the policy changes
     void review(long nowMs) {
         // A change or a write that has begun cannot be stopped, and its caller needs the result.
-        if (halfClosed && (unaudited.get() != null || counts(Throttle.Rate.BYTES_IN))) {
+        if (halfClosed && (unaudited.get() != null || counts(PrincipalThrottle.Rate.BYTES_IN))) {
             return;
         }
-        Rights now = rights();
+        PrincipalRights now = rights();
         AccessPolicy policy = accounts.image().access();
         boolean isRevoked =
                 (reviewedUsers == null || !policy.keepsUsersOf(reviewedUsers))
@@ -365,7 +365,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
      * idempotence would store them again. Ends other calls at once. From any thread.
      */
     private void endAfterWrites(LogFailure why) {
-        if (counts(Throttle.Rate.BYTES_IN)
+        if (counts(PrincipalThrottle.Rate.BYTES_IN)
                 && responses.getMethodDescriptor().getType()
                         == MethodDescriptor.MethodType.BIDI_STREAMING) {
             link.loop().execute(() -> refusals.onCall(why));
@@ -418,7 +418,7 @@ final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
         released = true;
         delay.cancel(false);
         ParsedRequest.discard(delayed);
-        paced.ifPresent(PacedCall::release);
+        paced.ifPresent(ThrottledCall::release);
         memory.set(0);
         auditChange(Status.CANCELLED);
         onEnd.run();

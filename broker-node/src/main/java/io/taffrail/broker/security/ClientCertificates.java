@@ -18,7 +18,7 @@ import javax.net.ssl.X509TrustManager;
 record ClientCertificates(
         SecurityConfig config, Supplier<X509TrustManager> authorities, Clock clock) {
     /** Returns the caller of a session whose handshake has checked the chain. */
-    Caller ofVerified(SSLSession session) throws RefusedException {
+    CallerIdentity ofVerified(SSLSession session) throws RefusedException {
         X509Certificate certificate =
                 chainOf(
                         session,
@@ -26,17 +26,17 @@ record ClientCertificates(
                         0];
         Instant expiry = certificate.getNotAfter().toInstant();
         if (expiry.toEpochMilli() < clock.wallMs()) { // a resumed session is not checked by TLS
-            throw Caller.unknown(
+            throw CallerIdentity.unknown(
                     "the client certificate expired at "
                             + expiry
                             + "; its subject is "
                             + certificate.getSubjectX500Principal());
         }
-        return new Caller(
+        return new CallerIdentity(
                 config.mapping()
                         .principalOf(certificate)
                         .orElseThrow(() ->
-                                Caller.unknown(
+                                CallerIdentity.unknown(
                                         "no rule of security.certificate.mapping matches "
                                                 + certificate.getSubjectX500Principal())),
                 Long.MAX_VALUE);
@@ -46,21 +46,21 @@ record ClientCertificates(
      * Returns the caller of a session at Kafka's port (U8). Its handshake accepts every chain, so
      * that a client with a password may have a certificate of another CA.
      */
-    Caller ofKafkaClient(SSLSession session) throws RefusedException {
+    CallerIdentity ofKafkaClient(SSLSession session) throws RefusedException {
         X509Certificate[] chain = chainOf(session, "it has shown no client certificate");
         try {
             authorities.get().checkClientTrusted(chain, "UNKNOWN");
         } catch (CertificateException e) {
-            throw Caller.unknown(
+            throw CallerIdentity.unknown(
                     "the client certificate %s of the issuer %s is refused: %s"
                             .formatted(
                                     chain[0].getSubjectX500Principal(),
                                     chain[0].getIssuerX500Principal(),
                                     Throwables.getRootCause(e).getMessage()));
         }
-        Caller caller = ofVerified(session);
+        CallerIdentity caller = ofVerified(session);
         if (config.isNode(caller.principal())) {
-            throw Caller.unknown(
+            throw CallerIdentity.unknown(
                     caller.principal()
                             + " is in security.nodes, and Kafka's clients need a certificate of their own");
         }
@@ -73,7 +73,7 @@ record ClientCertificates(
             Certificate[] chain = session.getPeerCertificates();
             return Arrays.copyOf(chain, chain.length, X509Certificate[].class);
         } catch (SSLPeerUnverifiedException e) {
-            throw Caller.unknown(ifAbsent);
+            throw CallerIdentity.unknown(ifAbsent);
         }
     }
 }

@@ -5,9 +5,9 @@ import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import io.taffrail.model.Clock;
 import io.taffrail.model.access.AccessPolicy;
-import io.taffrail.model.access.Mechanism;
+import io.taffrail.model.access.ScramPasswordVerifier;
+import io.taffrail.model.access.ScramVariant;
 import io.taffrail.model.access.User;
-import io.taffrail.model.access.Verifier;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -22,9 +22,9 @@ final class FormerPasswords {
     /** Time for a deployment of the new password. */
     private static final Duration DEPLOYMENT = Duration.ofHours(1);
 
-    private record Key(String user, Mechanism mechanism) {}
+    private record Key(String user, ScramVariant mechanism) {}
 
-    private record Former(List<Verifier> verifiers, long endNanos) {}
+    private record Former(List<ScramPasswordVerifier> verifiers, long endNanos) {}
 
     private final Clock clock;
     private final Cache<Key, Former> verifiers;
@@ -49,9 +49,9 @@ final class FormerPasswords {
         seen = policy;
     }
 
-    private void noteEnded(User before, List<Verifier> kept) {
-        for (Mechanism mechanism : Mechanism.values()) {
-            List<Verifier> ended =
+    private void noteEnded(User before, List<ScramPasswordVerifier> kept) {
+        for (ScramVariant mechanism : ScramVariant.values()) {
+            List<ScramPasswordVerifier> ended =
                     before.accepted(mechanism).stream()
                             .filter(each -> !kept.contains(each))
                             .toList();
@@ -62,17 +62,17 @@ final class FormerPasswords {
         }
     }
 
-    List<Verifier> of(String user, Mechanism mechanism) {
+    List<ScramPasswordVerifier> of(String user, ScramVariant mechanism) {
         return find(user, mechanism).map(Former::verifiers).orElse(List.of());
     }
 
     boolean hasJustChanged(String user) {
-        return Stream.of(Mechanism.values())
+        return Stream.of(ScramVariant.values())
                 .flatMap(mechanism -> find(user, mechanism).stream())
                 .anyMatch(former -> clock.nanoTime() - former.endNanos < DEPLOYMENT.toNanos());
     }
 
-    private Optional<Former> find(String user, Mechanism mechanism) {
+    private Optional<Former> find(String user, ScramVariant mechanism) {
         return Optional.ofNullable(verifiers.getIfPresent(new Key(user, mechanism)));
     }
 }

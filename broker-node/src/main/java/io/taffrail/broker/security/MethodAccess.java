@@ -23,4 +23,4 @@ record MethodAccess(
         BiFunction<MessageLite, MetadataImage, List<Permission>> needs,
         boolean nodesOnly,
         Optional<Function<MessageLite, Optional<Message>>> change,
-        Optional<Throttle.Rate> bytes) {}
+        Optional<PrincipalThrottle.Rate> bytes) {}

@@ -202,7 +202,7 @@ final class MethodTable {
                 TransactionServiceGrpc.getTransactMethod(),
                 RequestPermissions::transact,
                 Optional.of(q -> fromOutside(asCommit((TransactRequest) q))),
-                Optional.of(Throttle.Rate.BYTES_IN));
+                Optional.of(PrincipalThrottle.Rate.BYTES_IN));
         query(
                 TransactionServiceGrpc.getCloseWriterMethod(),
                 q -> group(READ, q.getWriter().getGroupId()));
@@ -345,12 +345,12 @@ final class MethodTable {
                 method,
                 (q, image) -> needs.apply(q),
                 Optional.empty(),
-                Optional.of(Throttle.Rate.BYTES_IN));
+                Optional.of(PrincipalThrottle.Rate.BYTES_IN));
     }
 
     private <Q> void reads(
             MethodDescriptor<Q, ?> method, BiFunction<Q, MetadataImage, List<Permission>> needs) {
-        add(method, needs, Optional.empty(), Optional.of(Throttle.Rate.BYTES_OUT));
+        add(method, needs, Optional.empty(), Optional.of(PrincipalThrottle.Rate.BYTES_OUT));
     }
 
     @SuppressWarnings("unchecked") // the name of a method decides the type of its requests
@@ -358,7 +358,7 @@ final class MethodTable {
             MethodDescriptor<Q, ?> method,
             BiFunction<Q, MetadataImage, List<Permission>> needs,
             Optional<Function<MessageLite, Optional<Message>>> change,
-            Optional<Throttle.Rate> bytes) {
+            Optional<PrincipalThrottle.Rate> bytes) {
 
         entries.put(
                 method.getFullMethodName(),

@@ -8,7 +8,7 @@ import io.netty.channel.Channel;
 import io.netty.handler.ssl.OpenSsl;
 import io.taffrail.api.HealthKind;
 import io.taffrail.api.transport.CurrentSslContext;
-import io.taffrail.api.transport.Reloading;
+import io.taffrail.api.transport.ReloadableFileValue;
 import io.taffrail.api.transport.TlsIdentity;
 import io.taffrail.api.transport.TrustedProxies;
 import io.taffrail.api.v1.HealthProblem;
@@ -58,14 +58,15 @@ public final class NodeSecurity implements AutoCloseable {
     private final String host;
     private final List<String> kafkaHosts;
     private final Clock clock;
-    private final Reloading<NodeTls> tls;
-    private final TimedReader tlsFiles = new TimedReader("the TLS files", TimedReader.PATIENCE);
+    private final ReloadableFileValue<NodeTls> tls;
+    private final TimedFileReader tlsFiles =
+            new TimedFileReader("the TLS files", TimedFileReader.PATIENCE);
     private final Authenticator authenticator;
     private final ClientCertificates certificates;
     private final CertifiedConnections certified;
-    private final Accounts accounts;
+    private final PrincipalAccounts accounts;
     private final AuditLog audit;
-    private final Gate gate;
+    private final SecurityInterceptor gate;
     private final ExpiringCertificates expiring;
     private volatile String reloadProblem = "";
     private String loggedExpiry = ""; // for the thread that reloads
@@ -95,12 +96,13 @@ public final class NodeSecurity implements AutoCloseable {
         this.host = host;
         this.kafkaHosts = kafkaHosts;
         this.clock = clock;
-        tls = Reloading.load(config.tlsFiles(), () -> NodeTls.load(config));
+        tls = ReloadableFileValue.load(config.tlsFiles(), () -> NodeTls.load(config));
         certificates = new ClientCertificates(config, () -> tls.get().authorities(), clock);
         certified = new CertifiedConnections(authorities());
         AwaitedRestore restore = new AwaitedRestore(takesBackups);
-        Passwords passwords =
-                new Passwords(metadata, clusterId, restore, clock, memory.securityCacheBytes());
+        PasswordVerifier passwords =
+                new PasswordVerifier(
+                        metadata, clusterId, restore, clock, memory.securityCacheBytes());
         authenticator =
                 new Authenticator(
                         config,
@@ -110,17 +112,18 @@ public final class NodeSecurity implements AutoCloseable {
                         clock,
                         memory);
         accounts =
-                new Accounts(
+                new PrincipalAccounts(
                         config, metadata, restore, clock, registry, memory.securityCacheBytes());
         audit = new AuditLog(config.auditFile(), clock, registry, memory.auditBacklogBytes());
         audit.check();
         expiring = new ExpiringCertificates(clock);
         gate =
-                new Gate(
+                new SecurityInterceptor(
                         tls,
                         authenticator,
                         accounts,
-                        new Connections(clock, registry, memory.securityCacheBytes(), proxies),
+                        new ConnectionThrottle(
+                                clock, registry, memory.securityCacheBytes(), proxies),
                         audit,
                         expiring,
                         certified,
@@ -224,7 +227,7 @@ public final class NodeSecurity implements AutoCloseable {
     }
 
     private void checkRenewal(NodeTls inUse, NodeTls next) throws IOException {
-        Renewal renewal = new Renewal(inUse, next, host);
+        CertificateRenewalCheck renewal = new CertificateRenewalCheck(inUse, next, host);
         renewal.check(Instant.ofEpochMilli(clock.wallMs()));
         if (!renewal.droppedHosts().isEmpty()) {
             LOG.warn(
@@ -305,7 +308,9 @@ public final class NodeSecurity implements AutoCloseable {
         } catch (RefusedException e) {
             audit.refused(
                     new AuditLog.Subject(
-                            Caller.ANONYMOUS, connection.remoteAddress(), "Kafka handshake"),
+                            CallerIdentity.ANONYMOUS,
+                            connection.remoteAddress(),
+                            "Kafka handshake"),
                     e.failure());
             throw e;
         }
@@ -352,10 +357,10 @@ public final class NodeSecurity implements AutoCloseable {
     }
 
     private Optional<LogFailure> metricsRefusal(HttpsExchange request) {
-        String principal = Caller.ANONYMOUS;
+        String principal = CallerIdentity.ANONYMOUS;
         LogFailure why;
         try {
-            Caller caller =
+            CallerIdentity caller =
                     authenticator
                             .identify(
                                     new Authenticator.Peer(

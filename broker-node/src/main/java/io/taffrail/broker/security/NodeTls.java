@@ -44,8 +44,9 @@ record NodeTls(
      */
     static NodeTls load(SecurityConfig config) throws IOException {
         TlsIdentity own = TlsIdentity.read(config.certificate(), config.key());
-        X509TrustManager clients = new AuditedTrust(TlsContexts.trust(Optional.of(config.ca())));
-        NodeTrust nodes = new NodeTrust(clients, config);
+        X509TrustManager clients =
+                new AuditingCertificateTrust(TlsContexts.trust(Optional.of(config.ca())));
+        NodeCertificateTrust nodes = new NodeCertificateTrust(clients, config);
         try {
             nodes.checkServerTrusted(own.chain(), "UNKNOWN");
             nodes.checkClientTrusted(own.chain(), "UNKNOWN");

@@ -17,7 +17,7 @@ import java.util.stream.Collectors;
  * because there is no limit to the principals that it matches. Thread-safe.
  */
 final class QuotaDelays {
-    private record Series(NamePattern principals, Throttle.Rate rate) {}
+    private record Series(NamePattern principals, PrincipalThrottle.Rate rate) {}
 
     private final MeterRegistry registry;
     private final Map<Series, Counter> counters = new HashMap<>();
@@ -27,7 +27,7 @@ final class QuotaDelays {
         this.registry = registry;
     }
 
-    synchronized void add(Quota quota, Throttle.Rate rate, long nanos) {
+    synchronized void add(Quota quota, PrincipalThrottle.Rate rate, long nanos) {
         counters.computeIfAbsent(new Series(quota.principal(), rate), this::register)
                 .increment(nanos / 1e9);
     }

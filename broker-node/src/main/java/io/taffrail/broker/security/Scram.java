@@ -3,7 +3,7 @@ package io.taffrail.broker.security;
 
 import com.ongres.scram.common.ScramFunctions;
 import com.ongres.scram.common.ScramMechanism;
-import io.taffrail.model.access.Verifier;
+import io.taffrail.model.access.ScramPasswordVerifier;
 import java.security.GeneralSecurityException;
 import java.security.MessageDigest;
 import javax.crypto.SecretKeyFactory;
@@ -13,7 +13,7 @@ import javax.crypto.spec.PBEKeySpec;
 final class Scram {
     private Scram() {}
 
-    static ScramMechanism of(Verifier verifier) {
+    static ScramMechanism of(ScramPasswordVerifier verifier) {
         return ScramMechanism.byName(verifier.mechanism().toString());
     }
 
@@ -22,12 +22,12 @@ final class Scram {
      * would normalise the password or refuse other letters than ASCII, and Kafka's clients do
      * neither.
      */
-    static byte[] clientKey(Verifier verifier, String password) {
+    static byte[] clientKey(ScramPasswordVerifier verifier, String password) {
         int bits = Byte.SIZE * verifier.mechanism().keyBytes();
         PBEKeySpec input =
                 new PBEKeySpec(
                         password.toCharArray(),
-                        Verifier.bytes(verifier.salt()),
+                        ScramPasswordVerifier.bytes(verifier.salt()),
                         verifier.iterations(),
                         bits);
         try {
@@ -41,9 +41,9 @@ final class Scram {
         }
     }
 
-    static boolean accepts(Verifier verifier, byte[] clientKey) {
+    static boolean accepts(ScramPasswordVerifier verifier, byte[] clientKey) {
         return MessageDigest.isEqual(
                 ScramFunctions.storedKey(of(verifier), clientKey),
-                Verifier.bytes(verifier.storedKey()));
+                ScramPasswordVerifier.bytes(verifier.storedKey()));
     }
 }

@@ -9,8 +9,8 @@ import com.ongres.scram.common.ServerFinalMessage;
 import com.ongres.scram.common.ServerFirstMessage;
 import com.ongres.scram.common.exception.ScramParseException;
 import io.taffrail.model.RefusedException;
-import io.taffrail.model.access.Mechanism;
-import io.taffrail.model.access.Verifier;
+import io.taffrail.model.access.ScramPasswordVerifier;
+import io.taffrail.model.access.ScramVariant;
 import java.util.List;
 import java.util.Optional;
 import java.util.function.Function;
@@ -28,14 +28,14 @@ final class ScramExchange {
     private static final Pattern FINAL = Pattern.compile("(c=([^,]+),r=([^,]+)(?:,.*)?),p=([^,]+)");
 
     private final String user;
-    private final Verifier verifier;
+    private final ScramPasswordVerifier verifier;
     private final String header;
     private final String clientFirstBare;
     private final ServerFirstMessage serverFirst;
 
     private ScramExchange(
             String user,
-            Verifier verifier,
+            ScramPasswordVerifier verifier,
             String header,
             String clientFirstBare,
             ServerFirstMessage serverFirst) {
@@ -52,18 +52,20 @@ final class ScramExchange {
      * @param verifiers returns a verifier with the salt of a name, or a false one
      */
     static ScramExchange begin(
-            String clientFirst, Function<String, Verifier> verifiers, String serverNonce)
+            String clientFirst,
+            Function<String, ScramPasswordVerifier> verifiers,
+            String serverNonce)
             throws RefusedException {
         Matcher parts = parse(FIRST, clientFirst);
         if (parts.group(2) != null && !parts.group(2).equals(parts.group(4))) {
-            throw Caller.unknown("a user cannot ask to act as another one");
+            throw CallerIdentity.unknown("a user cannot ask to act as another one");
         }
         if (parts.group(5) != null && parts.group(5).contains("tokenauth=true")) {
-            throw Caller.unknown("Kafka's delegation tokens are not supported");
+            throw CallerIdentity.unknown("Kafka's delegation tokens are not supported");
         }
         try {
             ClientFirstMessage first = ClientFirstMessage.parseFrom("n,," + parts.group(3));
-            Verifier verifier = verifiers.apply(first.getUsername());
+            ScramPasswordVerifier verifier = verifiers.apply(first.getUsername());
             return new ScramExchange(
                     first.getUsername(),
                     verifier,
@@ -88,7 +90,7 @@ final class ScramExchange {
     }
 
     private static RefusedException malformed() {
-        return Caller.unknown("the message is not one of SCRAM without channel binding");
+        return CallerIdentity.unknown("the message is not one of SCRAM without channel binding");
     }
 
     String user() {
@@ -109,19 +111,21 @@ final class ScramExchange {
             this.proof = proof;
         }
 
-        Mechanism mechanism() {
+        ScramVariant mechanism() {
             return verifier.mechanism();
         }
 
         /** Returns the user's key if the proof fits one of these verifiers of its mechanism. */
-        Optional<UserKey> check(List<Verifier> accepted) {
+        Optional<UserKey> check(List<ScramPasswordVerifier> accepted) {
             return accepted.stream().flatMap(each -> check(each).stream()).findFirst();
         }
 
-        private Optional<UserKey> check(Verifier against) {
+        private Optional<UserKey> check(ScramPasswordVerifier against) {
             byte[] signature =
                     ScramFunctions.clientSignature(
-                            Scram.of(against), Verifier.bytes(against.storedKey()), signed);
+                            Scram.of(against),
+                            ScramPasswordVerifier.bytes(against.storedKey()),
+                            signed);
             // The proof is the client key XOR the signature, so the same step returns that key.
             return UserKey.ifAccepted(user, against, ScramFunctions.clientProof(proof, signature));
         }
@@ -131,7 +135,7 @@ final class ScramExchange {
             return new ServerFinalMessage(
                             ScramFunctions.serverSignature(
                                     Scram.of(verifier),
-                                    Verifier.bytes(key.verifier().serverKey()),
+                                    ScramPasswordVerifier.bytes(key.verifier().serverKey()),
                                     signed))
                     .toString();
         }
@@ -142,13 +146,13 @@ final class ScramExchange {
         Matcher parts = parse(FINAL, clientFinal);
         byte[] proof;
         try {
-            proof = Verifier.bytes(parts.group(4));
+            proof = ScramPasswordVerifier.bytes(parts.group(4));
         } catch (IllegalArgumentException e) {
             throw malformed();
         }
         // Before its version 2.6.1, librdkafka puts its own nonce in front once more.
         if (!parts.group(3).endsWith(serverFirst.getNonce())
-                || !parts.group(2).equals(Verifier.text(header.getBytes(UTF_8)))
+                || !parts.group(2).equals(ScramPasswordVerifier.text(header.getBytes(UTF_8)))
                 || proof.length != verifier.mechanism().keyBytes()) {
             throw malformed();
         }

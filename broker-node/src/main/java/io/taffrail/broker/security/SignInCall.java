@@ -13,14 +13,14 @@ import io.taffrail.api.v1.ScramStart;
 import io.taffrail.api.v1.SignInRequest;
 import io.taffrail.api.v1.SignInResponse;
 import io.taffrail.api.v1.SignInServiceGrpc;
-import io.taffrail.broker.state.metadata.NoMetadata;
-import io.taffrail.broker.transport.connection.CallEnd;
+import io.taffrail.broker.state.metadata.NoMetadataError;
+import io.taffrail.broker.transport.connection.CallCloser;
 import io.taffrail.broker.transport.connection.InternalErrors;
 import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
-import io.taffrail.model.access.Mechanism;
+import io.taffrail.model.access.ScramVariant;
 import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
@@ -39,7 +39,10 @@ final class SignInCall extends ServerCall.Listener<SignInRequest> {
 
     /** Parts of the node that all these calls use. */
     record Service(
-            Authenticator authenticator, Passwords passwords, Accounts accounts, AuditLog audit) {
+            Authenticator authenticator,
+            PasswordVerifier passwords,
+            PrincipalAccounts accounts,
+            AuditLog audit) {
         ServerServiceDefinition definition() {
             return ServerServiceDefinition.builder(SignInServiceGrpc.getServiceDescriptor())
                     .addMethod(
@@ -51,7 +54,7 @@ final class SignInCall extends ServerCall.Listener<SignInRequest> {
 
     private final Service node;
     private final ServerCall<SignInRequest, SignInResponse> call;
-    private final Connections.Link link;
+    private final ConnectionThrottle.SecuredConnection link;
     private final Authenticator.Peer peer;
     private Future<?> timer = completedFuture(null);
     private Optional<ScramExchange> scram = Optional.empty();
@@ -64,7 +67,7 @@ final class SignInCall extends ServerCall.Listener<SignInRequest> {
     private SignInCall(Service node, ServerCall<SignInRequest, SignInResponse> call) {
         this.node = node;
         this.call = call;
-        this.link = call.getAttributes().get(Connections.KEY);
+        this.link = call.getAttributes().get(ConnectionThrottle.KEY);
         this.peer = Authenticator.Peer.of(call);
     }
 
@@ -80,7 +83,7 @@ final class SignInCall extends ServerCall.Listener<SignInRequest> {
                                                     "the sign-in has taken over 30 s")));
             askForRequest();
         } else {
-            refuse(Caller.unknown("a sign-in needs TLS").failure());
+            refuse(CallerIdentity.unknown("a sign-in needs TLS").failure());
         }
         return this;
     }
@@ -107,13 +110,13 @@ final class SignInCall extends ServerCall.Listener<SignInRequest> {
 
     private void check(SignInRequest request) throws RefusedException {
         if (scram.isPresent() != request.hasScramFinal()) {
-            throw Caller.unknown("scram_final must follow scram_start, and nothing else");
+            throw CallerIdentity.unknown("scram_final must follow scram_start, and nothing else");
         }
         switch (request.getCredentialCase()) {
             case TOKEN -> {
-                if (NoMetadata.isIn(node.accounts.image())) {
+                if (NoMetadataError.isIn(node.accounts.image())) {
                     throw new RefusedException(
-                            NoMetadata.failure()); // a user may have the token's name (U7)
+                            NoMetadataError.failure()); // a user may have the token's name (U7)
                 }
                 hasKey = request.getToken().startsWith(UserKey.PREFIX);
                 name = Authenticator.nameInToken(request.getToken());
@@ -136,16 +139,17 @@ final class SignInCall extends ServerCall.Listener<SignInRequest> {
                                 .thenApply(UserKey::caller),
                         caller -> proof.serverFinal(caller.key().orElseThrow()));
             }
-            case CREDENTIAL_NOT_SET -> throw Caller.unknown("the request has no credential");
+            case CREDENTIAL_NOT_SET ->
+                    throw CallerIdentity.unknown("the request has no credential");
         }
     }
 
     private void beginScram(ScramStart start) throws RefusedException {
-        Mechanism mechanism;
+        ScramVariant mechanism;
         try {
             mechanism = UserTranslator.toModel(start.getMechanism());
         } catch (IllegalArgumentException e) {
-            throw Caller.unknown(e.getMessage());
+            throw CallerIdentity.unknown(e.getMessage());
         }
         ScramExchange exchange = node.passwords.beginScram(mechanism, start.getClientFirst());
         scram = Optional.of(exchange);
@@ -157,7 +161,8 @@ final class SignInCall extends ServerCall.Listener<SignInRequest> {
     }
 
     private void answerWhen(
-            CompletableFuture<Caller> checked, Function<Caller, String> scramMessage) {
+            CompletableFuture<CallerIdentity> checked,
+            Function<CallerIdentity, String> scramMessage) {
         var _ =
                 checked.whenCompleteAsync(
                         (caller, thrown) -> {
@@ -167,7 +172,7 @@ final class SignInCall extends ServerCall.Listener<SignInRequest> {
                                     instanceof RefusedException refused) {
                                 refuse(refused.failure());
                             } else if (decide()) {
-                                CallEnd.with(call, InternalErrors.toStatus(thrown, "SignIn"));
+                                CallCloser.with(call, InternalErrors.toStatus(thrown, "SignIn"));
                             }
                         },
                         link.loop());
@@ -181,7 +186,7 @@ final class SignInCall extends ServerCall.Listener<SignInRequest> {
         return isFirst;
     }
 
-    private void accept(Caller caller, String scramMessage) {
+    private void accept(CallerIdentity caller, String scramMessage) {
         if (!decide()) {
             return;
         }
@@ -201,7 +206,7 @@ final class SignInCall extends ServerCall.Listener<SignInRequest> {
     private void refuse(LogFailure why) {
         if (decide()) {
             node.audit.refusedIdentity(
-                    AuditLog.Subject.of(Caller.ANONYMOUS, call),
+                    AuditLog.Subject.of(CallerIdentity.ANONYMOUS, call),
                     why,
                     node.accounts.existingUser(name));
             link.onFailedSignIn(call);
@@ -210,7 +215,7 @@ final class SignInCall extends ServerCall.Listener<SignInRequest> {
             timer =
                     link.later(
                             Math.max(REFUSAL_DELAY.toNanos(), hasKey ? 0 : link.delayNanos(call)),
-                            () -> CallEnd.with(call, StatusTranslator.toException(why)));
+                            () -> CallCloser.with(call, StatusTranslator.toException(why)));
         }
     }
 
@@ -218,7 +223,7 @@ final class SignInCall extends ServerCall.Listener<SignInRequest> {
     public void onHalfClose() {
         isHalfClosed = true;
         if (awaitsRequest) {
-            refuse(Caller.unknown("the sign-in is incomplete").failure());
+            refuse(CallerIdentity.unknown("the sign-in is incomplete").failure());
         }
     }
 

@@ -52,7 +52,7 @@ final class TokenVerifier implements AutoCloseable {
     private final JWSVerificationKeySelector<SecurityContext> selector;
     private final SecurityConfig.Tokens config;
     private final Clock clock;
-    private final IssuerKeys keys;
+    private final TokenIssuerKeys keys;
     private final Semaphore roomToWaitForKeys;
     private final ExecutorService verifying;
 
@@ -83,7 +83,7 @@ final class TokenVerifier implements AutoCloseable {
                         .weigher(TokenVerifier::heapBytes)
                         .expireAfterWrite(Duration.ofMinutes(1))
                         .build();
-        this.keys = new IssuerKeys(config, clock);
+        this.keys = new TokenIssuerKeys(config, clock);
         Set<JWSAlgorithm> asymmetric = new HashSet<>(JWSAlgorithm.Family.RSA);
         asymmetric.addAll(JWSAlgorithm.Family.EC);
         selector =
@@ -164,7 +164,7 @@ final class TokenVerifier implements AutoCloseable {
 
     private static RefusedException withoutKey(boolean keysAreUpToDate) {
         return keysAreUpToDate
-                ? Caller.unknown(
+                ? CallerIdentity.unknown(
                         "the token is refused: no key of the issuer has signed it, or only a weak one, which the node's log names")
                 : overloaded(
                         "this node does not know the key of the token, and cannot fetch the issuer's keys now");
@@ -213,9 +213,9 @@ final class TokenVerifier implements AutoCloseable {
             verified.put(token, result);
             return Optional.of(result);
         } catch (BadJOSEException | JOSEException e) {
-            throw Caller.unknown("the token is refused: " + e.getMessage());
+            throw CallerIdentity.unknown("the token is refused: " + e.getMessage());
         } catch (java.text.ParseException | RuntimeException e) {
-            throw Caller.unknown("the token is no JSON Web Token with a signature");
+            throw CallerIdentity.unknown("the token is no JSON Web Token with a signature");
         }
     }
 

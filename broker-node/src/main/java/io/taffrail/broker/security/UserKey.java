@@ -2,9 +2,9 @@
 package io.taffrail.broker.security;
 
 import io.taffrail.model.access.AccessPolicy;
-import io.taffrail.model.access.Mechanism;
+import io.taffrail.model.access.ScramPasswordVerifier;
+import io.taffrail.model.access.ScramVariant;
 import io.taffrail.model.access.User;
-import io.taffrail.model.access.Verifier;
 import java.security.MessageDigest;
 import java.util.List;
 import java.util.Optional;
@@ -21,16 +21,17 @@ final class UserKey {
     static final String PREFIX = ":key:";
 
     private final String user;
-    private final Verifier verifier;
+    private final ScramPasswordVerifier verifier;
     private final String clientKey;
 
-    private UserKey(String user, Verifier verifier, byte[] clientKey) {
+    private UserKey(String user, ScramPasswordVerifier verifier, byte[] clientKey) {
         this.user = user;
         this.verifier = verifier;
-        this.clientKey = Verifier.text(clientKey);
+        this.clientKey = ScramPasswordVerifier.text(clientKey);
     }
 
-    static Optional<UserKey> ifAccepted(String user, Verifier verifier, byte[] clientKey) {
+    static Optional<UserKey> ifAccepted(
+            String user, ScramPasswordVerifier verifier, byte[] clientKey) {
         return Scram.accepts(verifier, clientKey) && !verifier.secret().isEmpty()
                 ? Optional.of(new UserKey(user, verifier, clientKey))
                 : Optional.empty();
@@ -43,15 +44,16 @@ final class UserKey {
             return Optional.empty();
         }
         try {
-            byte[] clientKey = Verifier.bytes(parts[2]);
-            byte[] secret = Verifier.bytes(parts[3]);
+            byte[] clientKey = ScramPasswordVerifier.bytes(parts[2]);
+            byte[] secret = ScramPasswordVerifier.bytes(parts[3]);
             return policy
                     .user(parts[0])
-                    .flatMap(user -> Mechanism.named(parts[1]).map(user::accepted))
+                    .flatMap(user -> ScramVariant.named(parts[1]).map(user::accepted))
                     .orElse(List.of())
                     .stream()
                     .filter(verifier ->
-                            MessageDigest.isEqual(Verifier.bytes(verifier.secret()), secret))
+                            MessageDigest.isEqual(
+                                    ScramPasswordVerifier.bytes(verifier.secret()), secret))
                     .flatMap(verifier -> ifAccepted(parts[0], verifier, clientKey).stream())
                     .findFirst();
         } catch (IllegalArgumentException e) {
@@ -59,7 +61,7 @@ final class UserKey {
         }
     }
 
-    Verifier verifier() {
+    ScramPasswordVerifier verifier() {
         return verifier;
     }
 
@@ -69,8 +71,8 @@ final class UserKey {
                         ":", user, verifier.mechanism().toString(), clientKey, verifier.secret());
     }
 
-    Caller caller() {
-        return new Caller(User.principalOf(user).text(), Long.MAX_VALUE, Optional.of(this));
+    CallerIdentity caller() {
+        return new CallerIdentity(User.principalOf(user).text(), Long.MAX_VALUE, Optional.of(this));
     }
 
     /** Returns whether the user still has this password, perhaps as its old one. */

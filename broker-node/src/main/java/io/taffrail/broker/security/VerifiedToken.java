@@ -21,7 +21,7 @@ import javax.net.ssl.SSLSession;
  *
  * @param certificateHash hash of the client certificate that the token is bound to (RFC 8705, 3.1)
  */
-record VerifiedToken(Caller caller, Optional<String> certificateHash) {
+record VerifiedToken(CallerIdentity caller, Optional<String> certificateHash) {
     /** Least tolerance for the claim nbf, because a token is often used in its first second. */
     private static final long EARLY_MS = 60_000;
 
@@ -33,7 +33,7 @@ record VerifiedToken(Caller caller, Optional<String> certificateHash) {
             BooleanSupplier isKeyWithdrawn)
             throws RefusedException {
         return new VerifiedToken(
-                new Caller(
+                new CallerIdentity(
                         principal(claims, config.principalClaim()),
                         expiresMs(claims, config.clockSkew().toMillis(), nowMs),
                         Optional.empty(),
@@ -43,11 +43,12 @@ record VerifiedToken(Caller caller, Optional<String> certificateHash) {
 
     private static String principal(JWTClaimsSet claims, String claim) throws RefusedException {
         if (!(claims.getClaim(claim) instanceof String name) || name.isEmpty()) {
-            throw Caller.unknown("the token needs a text in the claim " + claim);
+            throw CallerIdentity.unknown("the token needs a text in the claim " + claim);
         }
         if (claim.equals("email")
                 && String.valueOf(claims.getClaim("email_verified")).equals("false")) {
-            throw Caller.unknown("the issuer has not verified the email address in the token");
+            throw CallerIdentity.unknown(
+                    "the issuer has not verified the email address in the token");
         }
         return NamePattern.TOKEN + name;
     }
@@ -55,7 +56,7 @@ record VerifiedToken(Caller caller, Optional<String> certificateHash) {
     private static long expiresMs(JWTClaimsSet claims, long skewMs, long nowMs)
             throws RefusedException {
         if (claims.getExpirationTime() == null) {
-            throw Caller.unknown("the token needs the claim exp");
+            throw CallerIdentity.unknown("the token needs the claim exp");
         }
         Instant expiry = claims.getExpirationTime().toInstant();
         if (expiry.toEpochMilli() + skewMs <= nowMs) {
@@ -68,7 +69,7 @@ record VerifiedToken(Caller caller, Optional<String> certificateHash) {
                         ? Instant.EPOCH
                         : claims.getNotBeforeTime().toInstant();
         if (start.toEpochMilli() > nowMs + Math.max(skewMs, EARLY_MS)) {
-            throw Caller.unknown("the token is not valid before " + start);
+            throw CallerIdentity.unknown("the token is not valid before " + start);
         }
         return expiry.toEpochMilli() + skewMs;
     }
@@ -81,17 +82,17 @@ record VerifiedToken(Caller caller, Optional<String> certificateHash) {
                 && methods.get("x5t#S256") instanceof String hash) {
             return Optional.of(hash);
         }
-        throw Caller.unknown(
+        throw CallerIdentity.unknown(
                 "the token is bound to a key, but this node can check only x5t#S256 in the claim cnf");
     }
 
     /**
      * Returns the caller, if the token may be used with this session, which is null without TLS.
      */
-    Caller callerOn(SSLSession session) throws RefusedException {
+    CallerIdentity callerOn(SSLSession session) throws RefusedException {
         if (certificateHash.isPresent()
                 && (session == null || !certificateHash.equals(hashOfPeer(session)))) {
-            throw Caller.unknown(
+            throw CallerIdentity.unknown(
                     "the token is bound to a client certificate that this connection does not have");
         }
         return caller;

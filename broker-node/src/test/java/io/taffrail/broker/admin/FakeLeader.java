@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.admin;
 
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.ClientTraffic;
-import io.taffrail.broker.replication.api.LeaderShares;
+import io.taffrail.broker.replication.api.LeaderTransactionParts;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.decide.LeaderState;
 import io.taffrail.broker.transport.stream.LogQueues;
@@ -32,7 +32,7 @@ public final class FakeLeader implements PartitionLeader {
     private final long highWatermark;
     private final CompletableFuture<Void> followersHaveIt;
     private volatile long logStart;
-    private List<LeaderState.Standing> followers = List.of();
+    private List<LeaderState.FollowerPosition> followers = List.of();
     private long logBytes;
     private long lagBytes;
 
@@ -53,7 +53,7 @@ public final class FakeLeader implements PartitionLeader {
     }
 
     /** Sets the size of the log, a follower, and the bytes that it lacks. */
-    public FakeLeader with(long bytes, LeaderState.Standing follower, long lacking) {
+    public FakeLeader with(long bytes, LeaderState.FollowerPosition follower, long lacking) {
         followers = List.of(follower);
         logBytes = bytes;
         lagBytes = lacking;
@@ -67,7 +67,7 @@ public final class FakeLeader implements PartitionLeader {
     }
 
     @Override
-    public List<LeaderState.Standing> followers() {
+    public List<LeaderState.FollowerPosition> followers() {
         return followers;
     }
 
@@ -162,7 +162,7 @@ public final class FakeLeader implements PartitionLeader {
     }
 
     @Override
-    public LeaderShares shares() {
+    public LeaderTransactionParts shares() {
         throw notHere();
     }
 
@@ -177,7 +177,7 @@ public final class FakeLeader implements PartitionLeader {
     }
 
     @Override
-    public Subscription subscribe(Runnable listener) {
+    public ListenerRegistration subscribe(Runnable listener) {
         throw notHere();
     }
 

@@ -6,15 +6,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.UnknownFieldSet;
 import io.taffrail.api.internal.v1.StoredClaim;
-import io.taffrail.broker.coordinator.state.Claim;
 import io.taffrail.broker.coordinator.state.GroupEntry;
+import io.taffrail.broker.coordinator.state.GroupHistoryEntry;
 import io.taffrail.broker.coordinator.state.GroupLease;
-import io.taffrail.broker.coordinator.state.GroupPast;
+import io.taffrail.broker.coordinator.state.GroupLeaseHandover;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
 import io.taffrail.broker.coordinator.state.GroupRecord;
 import io.taffrail.broker.coordinator.state.GroupStart;
-import io.taffrail.broker.coordinator.state.Handover;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Tombstones;
+import io.taffrail.broker.coordinator.state.TombstoneHoldDecisions;
 import io.taffrail.broker.coordinator.state.UnknownFields;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
@@ -41,7 +41,7 @@ class GroupRecordsTest {
                 "group",
                 PARTITION,
                 Optional.of(
-                        new Claim(
+                        new GroupPartitionEntry(
                                 Optional.of("owner"),
                                 Optional.of("cert:owner"),
                                 1L << 32,
@@ -50,7 +50,9 @@ class GroupRecordsTest {
                                 "data",
                                 OptionalLong.of(9),
                                 Optional.empty(),
-                                start.isEmpty() ? Tombstones.Care.MISSED : Tombstones.Care.HELD,
+                                start.isEmpty()
+                                        ? TombstoneHoldDecisions.HoldState.MISSED
+                                        : TombstoneHoldDecisions.HoldState.HELD,
                                 UnknownFields.NONE)));
     }
 
@@ -70,9 +72,9 @@ class GroupRecordsTest {
                                                         1L << 32,
                                                         "gateway-1",
                                                         "consumer",
-                                                        new Handover("\0ÿ", 45_000, 3),
+                                                        new GroupLeaseHandover("\0ÿ", 45_000, 3),
                                                         true)),
-                                        GroupPast.NONE,
+                                        GroupHistoryEntry.NONE,
                                         UnknownFields.NONE)));
         GroupRecord owned = claim(new LogPosition(5, OptionalInt.of(2)), Optional.empty());
         GroupRecord starting =

@@ -39,19 +39,19 @@ import io.taffrail.api.v1.Position;
 import io.taffrail.broker.coordinator.GroupAccess.MemberLink;
 import io.taffrail.broker.coordinator.decide.CoordinatorRules;
 import io.taffrail.broker.coordinator.decide.GroupEntries;
-import io.taffrail.broker.coordinator.state.Claim;
 import io.taffrail.broker.coordinator.state.GroupEntry;
 import io.taffrail.broker.coordinator.state.GroupLimits;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
 import io.taffrail.broker.coordinator.state.GroupRecord;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Share;
-import io.taffrail.broker.coordinator.state.Tombstones;
+import io.taffrail.broker.coordinator.state.TombstoneHoldDecisions;
+import io.taffrail.broker.coordinator.state.TransactionPart;
 import io.taffrail.broker.coordinator.state.UnknownFields;
 import io.taffrail.broker.coordinator.state.WriterEntry;
-import io.taffrail.broker.coordinator.state.WriterTerms;
-import io.taffrail.broker.groups.service.GroupFigures;
+import io.taffrail.broker.coordinator.state.WriterOptions;
+import io.taffrail.broker.groups.service.GroupMetricsSource;
 import io.taffrail.broker.groups.service.GroupService;
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.testing.Eventually;
 import io.taffrail.broker.testing.FakeActiveController;
@@ -148,7 +148,7 @@ class GroupServiceTest {
                         cluster,
                         new FakeActiveController(),
                         led,
-                        new Forwarding(peers, cluster, thread, thread, Clock.SYSTEM),
+                        new RequestForwarder(peers, cluster, thread, thread, Clock.SYSTEM),
                         logs::listOffsets,
                         request -> new CompletableFuture<>(),
                         partitions -> CompletableFuture.completedFuture(List.of()),
@@ -200,8 +200,8 @@ class GroupServiceTest {
     private void beginWith(long offset, OptionalInt epoch) {
         leader.end(LogFailure.of(LogError.RECONNECT, "the broker restarts"));
         leader.close();
-        Claim claim =
-                new Claim(
+        GroupPartitionEntry claim =
+                new GroupPartitionEntry(
                         Optional.empty(),
                         Optional.empty(),
                         1,
@@ -210,7 +210,7 @@ class GroupServiceTest {
                         "data",
                         OptionalLong.of(COMMIT_TIME_MS),
                         Optional.empty(),
-                        Tombstones.Care.UNCHECKED,
+                        TombstoneHoldDecisions.HoldState.UNCHECKED,
                         UnknownFields.NONE);
         GroupEntry entry = GroupEntries.created(OptionalLong.empty());
         lead(
@@ -237,7 +237,7 @@ class GroupServiceTest {
                             JoinRequest.newBuilder()
                                     .setOpen(terms.setGroupId(GROUP).addTopics(TOPIC))
                                     .build(),
-                            new Caller("10.0.0.9:1234", principal),
+                            new MemberClient("10.0.0.9:1234", principal),
                             this,
                             thread);
         }
@@ -454,7 +454,7 @@ class GroupServiceTest {
                         Optional.empty()));
         awaitLag(8, 10);
         assertThat(service.figures().latest().expired())
-                .containsExactly(new GroupFigures.Expired(GROUP, 0));
+                .containsExactly(new GroupMetricsSource.Expired(GROUP, 0));
         logs.start = 6;
         awaitLag(4, 4);
         Eventually.until(
@@ -463,7 +463,7 @@ class GroupServiceTest {
                         service.figures()
                                 .latest()
                                 .expired()
-                                .equals(List.of(new GroupFigures.Expired(GROUP, 4))));
+                                .equals(List.of(new GroupMetricsSource.Expired(GROUP, 4))));
         logs.compacted = 4;
         awaitLag(0, 0);
     }
@@ -482,8 +482,8 @@ class GroupServiceTest {
     private void awaitLag(long records, long withoutPosition) throws InterruptedException {
         var expected =
                 Set.of(
-                        new GroupFigures.Lag(GROUP, TOPIC, 0, records),
-                        new GroupFigures.Lag(GROUP, TOPIC, 1, withoutPosition));
+                        new GroupMetricsSource.Lag(GROUP, TOPIC, 0, records),
+                        new GroupMetricsSource.Lag(GROUP, TOPIC, 1, withoutPosition));
         Eventually.until(
                 "lag " + records,
                 () -> Set.copyOf(service.figures().latest().lags()).equals(expected));
@@ -808,12 +808,12 @@ class GroupServiceTest {
 
     @Test
     void aNewInstanceWaitsForTheMarkersOfTheFormerOne() throws Exception {
-        Share share =
-                new Share(
+        TransactionPart share =
+                new TransactionPart(
                         0,
                         new PartitionId(SampleCluster.topicId(TOPIC), 0),
                         new ConfirmedShare(1, 0, 0));
-        WriterTerms terms = new WriterTerms(GROUP, "only", 0, "", 1, Optional.of("cert:a"), 77);
+        WriterOptions terms = new WriterOptions(GROUP, "only", 0, "", 1, Optional.of("cert:a"), 77);
         WriterEntry former =
                 new WriterEntry(
                         terms,

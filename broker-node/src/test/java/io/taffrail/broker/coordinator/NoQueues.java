@@ -3,10 +3,10 @@ package io.taffrail.broker.coordinator;
 
 import io.taffrail.api.internal.v1.QueueRequest;
 import io.taffrail.api.internal.v1.QueueResponse;
-import io.taffrail.broker.coordinator.state.Hold;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.queues.decide.FormerQueue;
+import io.taffrail.broker.coordinator.state.RetentionHold;
 import io.taffrail.broker.queues.decide.QueueTable;
+import io.taffrail.broker.queues.decide.RestoredQueue;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;
@@ -42,7 +42,7 @@ final class NoQueues implements QueueCoordinator, QueueCoordinator.Loader {
 
     @Override
     public CompletableFuture<Boolean> restore(
-            FormerQueue former, String topic, TopicId topicId, Predicate<String> isGroup) {
+            RestoredQueue former, String topic, TopicId topicId, Predicate<String> isGroup) {
         throw new UnsupportedOperationException();
     }
 
@@ -52,7 +52,7 @@ final class NoQueues implements QueueCoordinator, QueueCoordinator.Loader {
     }
 
     @Override
-    public Optional<Hold> holdOn(
+    public Optional<RetentionHold> holdOn(
             String topic, PartitionId partition, NavigableMap<Integer, Long> epochStarts) {
         return Optional.empty();
     }

@@ -7,7 +7,7 @@ import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.HealthVerdict;
-import io.taffrail.broker.admin.health.ClusterVerdict;
+import io.taffrail.broker.admin.health.ClusterHealthVerdict;
 import io.taffrail.broker.testing.SampleCluster;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -129,7 +129,7 @@ class HealthAlertsTest {
 
         assertThat(
                         series(
-                                ClusterVerdict.ofController(
+                                ClusterHealthVerdict.ofController(
                                         SampleCluster.withBrokers(1, 2), quorum.build())))
                 .containsKeys(
                         "disk_missing",

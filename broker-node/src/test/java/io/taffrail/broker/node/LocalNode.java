@@ -6,7 +6,7 @@ import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.broker.node.config.NodeConfig;
-import io.taffrail.broker.state.directory.Machine;
+import io.taffrail.broker.state.directory.HostMachine;
 import io.taffrail.broker.testing.Eventually;
 import io.taffrail.broker.transport.peer.NettyChannelFactory;
 import io.taffrail.logstore.files.FileSystem;
@@ -35,7 +35,7 @@ record LocalNode(Node node, ManagedChannel channel) implements AutoCloseable {
                 Node.start(
                         NodeConfig.load(Optional.empty(), Map.of(), settings),
                         new NodeEnvironment(
-                                files, Machine.LOCAL, Clock.SYSTEM, new NettyChannelFactory()),
+                                files, HostMachine.LOCAL, Clock.SYSTEM, new NettyChannelFactory()),
                         why -> {});
         Eventually.until("the node is ready", () -> node.notReadyReasons().isEmpty());
         return new LocalNode(node, new NettyChannelFactory().open(node.apiAddress()));

@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import com.google.protobuf.ByteString;
 import io.grpc.Metadata;
 import io.grpc.stub.MetadataUtils;
-import io.taffrail.api.Parts;
+import io.taffrail.api.MessageParts;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchRequest;
@@ -100,7 +100,7 @@ class MessagesWithPartsTest {
                         .flatMap(response -> response.getAcksList().stream())
                         .toList();
 
-        assertThat(Parts.allowedBy(headers.get())).isEqualTo(Parts.MAX_BYTES);
+        assertThat(MessageParts.allowedBy(headers.get())).isEqualTo(MessageParts.MAX_BYTES);
         for (int partition = 0; partition < PARTITIONS; partition++) {
             assertThat(acks)
                     .filteredOn("slot", partition + 1)
@@ -131,7 +131,7 @@ class MessagesWithPartsTest {
                 node.log()
                         .withInterceptors(
                                 MetadataUtils.newAttachHeadersInterceptor(
-                                        allows ? Parts.allowed() : new Metadata()))
+                                        allows ? MessageParts.allowed() : new Metadata()))
                         .fetch();
 
         call.write(opens.build());
@@ -178,7 +178,7 @@ class MessagesWithPartsTest {
         ProduceRequest.Builder message =
                 ProduceRequest.newBuilder()
                         .addParts(open("invalid", 0))
-                        .addParts(record(0, Parts.MAX_BYTES));
+                        .addParts(record(0, MessageParts.MAX_BYTES));
 
         assertThatThrownBy(() -> produce(node.log(), message))
                 .hasMessageContainingAll("INVALID_ARGUMENT", "taffrail-parts");

@@ -10,14 +10,14 @@ import io.grpc.Server;
 import io.grpc.netty.NettyServerBuilder;
 import io.taffrail.broker.node.config.NodeConfig;
 import io.taffrail.broker.state.directory.DataDirectory;
-import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.quorum.PeerName;
-import io.taffrail.controller.ratis.StoredState;
+import io.taffrail.controller.decide.MetadataCommand;
+import io.taffrail.controller.quorum.RaftPeerName;
+import io.taffrail.controller.ratis.StoppedControllerState;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.logstore.files.SmallFile;
-import io.taffrail.logstore.recovery.CleanMark;
+import io.taffrail.logstore.recovery.CleanShutdownMarker;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.Endpoint;
@@ -118,7 +118,7 @@ class MigrationCheckTest {
     private void stoppedCleanlyAt(int featureLevel) throws IOException {
         try (DataDirectory directory = DataDirectory.open(files, data, 0)) {
             directoryId = directory.directoryId();
-            directory.writeCleanMark(new CleanMark(1, Map.of()));
+            directory.writeCleanMark(new CleanShutdownMarker(1, Map.of()));
         }
         new SmallFile(files, data.resolve("node.properties"), "taffrail-node 1")
                 .replace(
@@ -130,11 +130,11 @@ class MigrationCheckTest {
     }
 
     private void rememberBroker(int id, HostPort api) throws IOException {
-        Command.DirectoryClaim disk =
-                new Command.DirectoryClaim(
+        MetadataCommand.DirectoryClaim disk =
+                new MetadataCommand.DirectoryClaim(
                         DirectoryId.random(), OptionalLong.empty(), OptionalLong.empty(), false);
-        Command register =
-                new Command.RegisterBroker(
+        MetadataCommand register =
+                new MetadataCommand.RegisterBroker(
                         id,
                         UUID.randomUUID(),
                         List.of(new Endpoint(Endpoint.Kind.API, api)),
@@ -147,10 +147,10 @@ class MigrationCheckTest {
                         OptionalLong.empty());
         MetadataVersion at = new MetadataVersion(1, 1);
         ControllerState empty = ControllerState.EMPTY;
-        StoredState.write(
+        StoppedControllerState.write(
                 data.resolve("raft"),
                 CLUSTER,
-                new PeerName(0, directoryId),
+                new RaftPeerName(0, directoryId),
                 empty.after(empty.decide(register, at, 1), at));
     }
 

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
-import io.taffrail.broker.replication.LedPartition;
+import io.taffrail.broker.replication.LeaderPartitionStats;
 import io.taffrail.broker.testing.SampleCluster;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.MetadataChange.PartitionChanged;
@@ -44,8 +44,8 @@ class PartitionMetricsTest {
                 List.of());
     }
 
-    private static LedPartition led(int partition, Integer... isr) {
-        return new LedPartition(
+    private static LeaderPartitionStats led(int partition, Integer... isr) {
+        return new LeaderPartitionStats(
                 new TopicPartition(TOPIC, SampleCluster.topicId(TOPIC), partition),
                 entry(partition, isr),
                 100,
@@ -55,7 +55,7 @@ class PartitionMetricsTest {
     }
 
     private static List<String> scrape(
-            Optional<Supplier<Collection<LedPartition>>> led,
+            Optional<Supplier<Collection<LeaderPartitionStats>>> led,
             Optional<Supplier<MetadataImage>> cluster) {
         PrometheusMeterRegistry registry = new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);
         registry.getPrometheusRegistry().register(new PartitionMetrics(led, cluster));
@@ -64,7 +64,7 @@ class PartitionMetricsTest {
 
     @Test
     void countsAllPartitionsAndListsThoseWithProblemsFirst() {
-        List<LedPartition> led =
+        List<LeaderPartitionStats> led =
                 IntStream.range(0, 250)
                         .mapToObj(each ->
                                 switch (each) {

@@ -4,7 +4,7 @@ package io.taffrail.broker.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.replication.api.AppendTicket;
-import io.taffrail.broker.replication.api.OpenOutcome;
+import io.taffrail.broker.replication.api.FollowerOpenOutcome;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.logstore.AppendResult;
@@ -12,9 +12,9 @@ import io.taffrail.logstore.LogPin;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
-import io.taffrail.model.ReportedShare;
-import io.taffrail.model.batch.Markers;
+import io.taffrail.model.ReportedTransactionPart;
 import io.taffrail.model.batch.ProducedBatch;
+import io.taffrail.model.batch.TransactionMarkers;
 import io.taffrail.model.batch.WriterIds;
 import java.io.IOException;
 import java.time.Duration;
@@ -239,13 +239,15 @@ class CommitScenarioTest {
         script.append(
                 1,
                 Acks.ALL,
-                ReplicationScript.records("a").producer(writer, Markers.STAGED, 0).build());
+                ReplicationScript.records("a")
+                        .producer(writer, TransactionMarkers.STAGED, 0)
+                        .build());
         script.replicate(2);
         script.elect(2, 1, 2);
         assertThat(script.broker(2).leader().shares().open())
                 .as("after a clean election")
                 .hasSize(1);
-        ReportedShare reported = script.broker(2).leader().shares().report(writer);
+        ReportedTransactionPart reported = script.broker(2).leader().shares().report(writer);
 
         script.electUncleanly(1);
 
@@ -325,7 +327,9 @@ class CommitScenarioTest {
     @Test
     void p16AReplicaBelowTheLogStartBeginsAgainThere() throws IOException {
         ReplicationScript script = deletedInsideTheSecondEntry();
-        assertThat(script.follow(3)).hasOnlyElementsOfType(OpenOutcome.Restart.class).hasSize(1);
+        assertThat(script.follow(3))
+                .hasOnlyElementsOfType(FollowerOpenOutcome.Restart.class)
+                .hasSize(1);
         script.replicate(3);
         assertThat(script.broker(3).log().logStartOffset()).isEqualTo(2);
         assertThat(script.broker(3).log().logEndOffset()).isEqualTo(4);

@@ -4,7 +4,7 @@ package io.taffrail.broker.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.replication.api.AppendTicket;
-import io.taffrail.broker.replication.api.OpenOutcome;
+import io.taffrail.broker.replication.api.FollowerOpenOutcome;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.logstore.LogCompactor;
 import io.taffrail.model.Acks;
@@ -80,8 +80,8 @@ class CompactionScenarioTest {
         deletedWhileOneIsAway();
         script.assign(1, 2, 3);
         assertThat(script.broker(3).log().logEndOffset()).as("its log came back").isPositive();
-        List<OpenOutcome> before = script.follow(3);
-        assertThat(before).hasOnlyElementsOfType(OpenOutcome.Restart.class).hasSize(1);
+        List<FollowerOpenOutcome> before = script.follow(3);
+        assertThat(before).hasOnlyElementsOfType(FollowerOpenOutcome.Restart.class).hasSize(1);
         script.replicate(3);
         assertThat(values(3)).isEqualTo(values(1));
     }
@@ -97,8 +97,8 @@ class CompactionScenarioTest {
         script.replicate(4);
         script.elect(4, 1, 4);
         script.assign(1, 3, 4);
-        List<OpenOutcome> before = script.follow(3);
-        assertThat(before).hasOnlyElementsOfType(OpenOutcome.Restart.class).hasSize(1);
+        List<FollowerOpenOutcome> before = script.follow(3);
+        assertThat(before).hasOnlyElementsOfType(FollowerOpenOutcome.Restart.class).hasSize(1);
         script.replicate(3);
         assertThat(values(3)).isEqualTo(values(4)).doesNotContain("1");
     }

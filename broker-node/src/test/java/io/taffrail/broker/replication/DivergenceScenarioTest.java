@@ -3,7 +3,7 @@ package io.taffrail.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.replication.api.OpenOutcome;
+import io.taffrail.broker.replication.api.FollowerOpenOutcome;
 import io.taffrail.broker.replication.api.ReplicaSubscription;
 import io.taffrail.broker.replication.api.ReplicationTarget;
 import io.taffrail.model.LogError;
@@ -40,7 +40,9 @@ class DivergenceScenarioTest {
         script.elect(1, 1);
         script.start(1);
         assertThat(script.append(1, "b")).isCompletedWithValue(Optional.empty());
-        assertThat(script.follow(2)).hasOnlyElementsOfType(OpenOutcome.Diverged.class).isNotEmpty();
+        assertThat(script.follow(2))
+                .hasOnlyElementsOfType(FollowerOpenOutcome.Diverged.class)
+                .isNotEmpty();
         script.replicate(2);
         assertThat(values(script, 2)).containsExactly("b");
     }
@@ -115,7 +117,7 @@ class DivergenceScenarioTest {
         script.follow(2);
         var waiting = script.append(1, "a");
         script.push(2);
-        ReplicationTarget.Vouched vouched = script.broker(2).target().vouched();
+        ReplicationTarget.AcknowledgedState vouched = script.broker(2).target().vouched();
         ReplicaSubscription former = script.subscription(2);
         script.elect(1, 1, 2);
         former.acknowledged(vouched.offset(), 0, 0);
@@ -134,7 +136,7 @@ class DivergenceScenarioTest {
         script.follow(2);
         var waiting = script.append(1, "a");
         script.push(2);
-        ReplicationTarget.Vouched queued = script.broker(2).target().vouched();
+        ReplicationTarget.AcknowledgedState queued = script.broker(2).target().vouched();
         assertThat(queued.offset()).isEqualTo(1);
         ReplicaSubscription former = script.subscription(2);
         script.powerCut(2);

@@ -3,8 +3,8 @@ package io.taffrail.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.broker.replication.api.LeaderOffsets;
 import io.taffrail.broker.replication.api.ReadableReplica;
-import io.taffrail.broker.replication.api.ReplicaMarks;
 import io.taffrail.logstore.LogSlice;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.io.IOException;
@@ -34,7 +34,7 @@ class FollowerReadsTest {
         return script.broker(2).local().follower().orElseThrow().reads();
     }
 
-    private void marks(ReplicaMarks marks) {
+    private void marks(LeaderOffsets marks) {
         script.broker(2).target().marks(subscription(), marks);
     }
 
@@ -60,14 +60,14 @@ class FollowerReadsTest {
 
     @Test
     void stopsWhenItLacksCommittedRecords() {
-        marks(new ReplicaMarks(OptionalLong.of(2), 0, 0, 0));
+        marks(new LeaderOffsets(OptionalLong.of(2), 0, 0, 0));
         assertStopped();
     }
 
     @Test
     void stopsWhenItsStableOffsetIsBelowTheLeaders() {
         assertThat(script.subscription(2).marks().stableOffset()).isOne();
-        marks(new ReplicaMarks(OptionalLong.of(1), 0, 0, 2));
+        marks(new LeaderOffsets(OptionalLong.of(1), 0, 0, 2));
         assertStopped();
     }
 

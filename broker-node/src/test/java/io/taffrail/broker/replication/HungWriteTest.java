@@ -7,7 +7,7 @@ import io.taffrail.broker.MemoryPlan;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.FlushObserver;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
-import io.taffrail.broker.replication.decide.ReplicaRules;
+import io.taffrail.broker.replication.decide.ReplicaStateFactory;
 import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.broker.state.directory.DataDirectory;
 import io.taffrail.broker.state.directory.SimulatedMachine;
@@ -61,7 +61,7 @@ class HungWriteTest {
     private final HangingFiles files = new HangingFiles(new SimulatedDisk(1));
     private final ExecutorService appenders = Executors.newCachedThreadPool();
     private DataDirectory directory;
-    private Replicas replicas;
+    private ReplicaSupervisor replicas;
     private CompletableFuture<AppendTicket> hung;
 
     @BeforeEach
@@ -69,12 +69,12 @@ class HungWriteTest {
         directory =
                 DataDirectory.open(files, Path.of("/data"), BROKER, new SimulatedMachine(), clock);
         replicas =
-                new Replicas(
+                new ReplicaSupervisor(
                         new ReplicaEnvironment(
                                 BROKER,
                                 directory.directoryId(),
                                 () -> 1,
-                                ReplicaRules.PROTOCOL,
+                                ReplicaStateFactory.PROTOCOL,
                                 LONG,
                                 clock,
                                 appenders,

@@ -44,7 +44,7 @@ class PartitionFinderTest {
     private final NioFileSystem files = new NioFileSystem();
     private final FakeClusterView cluster = new FakeClusterView();
     private DataDirectory directory;
-    private Replicas replicas;
+    private ReplicaSupervisor replicas;
     private PartitionFinder finder;
 
     @BeforeEach
@@ -56,9 +56,9 @@ class PartitionFinderTest {
         cluster.apply(TestImages.topic("orders", TOPIC, 2, 2));
     }
 
-    private Replicas replicas(DirectoryId directoryId, Executor blocking) {
+    private ReplicaSupervisor replicas(DirectoryId directoryId, Executor blocking) {
         DiskReserve reserve = new DiskReserve(files, directory.path(), Clock.SYSTEM, 0);
-        return new Replicas(
+        return new ReplicaSupervisor(
                 TestReplicas.environment(1, directoryId, TestReplicas.NO_FAULTS, blocking),
                 TestReplicas.logs(files, Clock.SYSTEM, Runnable::run, reserve, directory),
                 TopicDefaults.BUILT_IN);
@@ -182,7 +182,7 @@ class PartitionFinderTest {
     @Test
     void waitsForALogThatIsBeingOpened() throws Exception {
         CountDownLatch mayOpen = new CountDownLatch(1);
-        Replicas opening =
+        ReplicaSupervisor opening =
                 replicas(
                         TestImages.directoryOf(1),
                         task -> new Thread(() -> awaitThenRun(mayOpen, task)).start());
@@ -213,7 +213,7 @@ class PartitionFinderTest {
         task.run();
     }
 
-    private static void apply(Replicas replicas, MetadataImage image) {
+    private static void apply(ReplicaSupervisor replicas, MetadataImage image) {
         try {
             replicas.applyImage(image);
         } catch (IOException e) {

@@ -4,7 +4,7 @@ package io.taffrail.broker.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.replication.api.AppendTicket;
-import io.taffrail.broker.replication.api.OpenOutcome;
+import io.taffrail.broker.replication.api.FollowerOpenOutcome;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogError;
@@ -77,7 +77,9 @@ class ProducerScenarioTest {
         var _ = script.broker(1).leader().deleteRecords(OptionalLong.of(2));
         script.replicate(2);
         script.assign(1, 2, 3);
-        assertThat(script.follow(3)).hasOnlyElementsOfType(OpenOutcome.Restart.class).hasSize(1);
+        assertThat(script.follow(3))
+                .hasOnlyElementsOfType(FollowerOpenOutcome.Restart.class)
+                .hasSize(1);
         script.replicate(3);
         script.elect(3, 1, 2, 3);
         assertThat(send(3, 0, "a")).isInstanceOf(AppendResult.Duplicate.class);

@@ -3,7 +3,7 @@ package io.taffrail.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.replication.api.OpenOutcome;
+import io.taffrail.broker.replication.api.FollowerOpenOutcome;
 import io.taffrail.broker.replication.api.ReplicationTarget;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
@@ -104,11 +104,11 @@ class RecoveryScenarioTest {
         script.powerCut(2);
         script.elect(1, 1);
         script.start(2);
-        assertThat(ReplicaUpkeep.awaitsRepair(script.broker(2).log())).isTrue();
+        assertThat(ReplicaMaintenance.awaitsRepair(script.broker(2).log())).isTrue();
 
         script.records(2, ReplicaFault.CORRUPT);
 
-        assertThat(ReplicaUpkeep.awaitsRepair(script.broker(2).log())).isFalse();
+        assertThat(ReplicaMaintenance.awaitsRepair(script.broker(2).log())).isFalse();
     }
 
     /** P18: after the death of a process, the page cache still has data that was never fsynced. */
@@ -476,7 +476,7 @@ class RecoveryScenarioTest {
         ReplicationScript script = withAnOldCopyAt2("a");
         script.elect(2, 1, 2);
         script.append(2, "x");
-        assertThat(script.open(1)).isInstanceOf(OpenOutcome.Diverged.class);
+        assertThat(script.open(1)).isInstanceOf(FollowerOpenOutcome.Diverged.class);
         assertThat(ScriptInvariants.values(script.broker(1).log())).containsExactly("a");
         assertThat(fault(script, 1)).isEqualTo(ReplicaFault.CONTRADICTS);
         script.isr(2);
@@ -616,7 +616,7 @@ class RecoveryScenarioTest {
         script.start(2);
         script.elect(2, 2);
         script.start(1);
-        assertThat(script.open(1)).isInstanceOf(OpenOutcome.Restart.class);
+        assertThat(script.open(1)).isInstanceOf(FollowerOpenOutcome.Restart.class);
         assertThat(ScriptInvariants.values(script.broker(1).log())).containsExactly("a", "b", "c");
         assertThat(fault(script, 1)).isEqualTo(ReplicaFault.CONTRADICTS);
         script.records(1, ReplicaFault.CONTRADICTS);

@@ -6,10 +6,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.errorprone.annotations.CanIgnoreReturnValue;
 import io.taffrail.broker.replication.api.AppendTicket;
-import io.taffrail.broker.replication.api.OpenOutcome;
+import io.taffrail.broker.replication.api.FollowerOpenOutcome;
 import io.taffrail.broker.replication.api.ReplicaSubscription;
 import io.taffrail.broker.replication.api.ReplicationTarget;
-import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
 import io.taffrail.broker.replication.decide.IsrProposal;
 import io.taffrail.broker.replication.decide.ProposalAnswer;
 import io.taffrail.logstore.LogSlice;
@@ -280,12 +280,12 @@ final class ReplicationScript {
     // Replication stream
 
     /** Sends one open request, and does what the leader answers. */
-    OpenOutcome open(int id) throws IOException {
-        FollowerOpen open = broker(id).open();
-        OpenOutcome outcome =
+    FollowerOpenOutcome open(int id) throws IOException {
+        FollowerOpenRequest open = broker(id).open();
+        FollowerOpenOutcome outcome =
                 broker(broker(id).target().leaderId()).leader().replication().open(open);
         ReplicationTarget target = broker(id).target();
-        if (outcome instanceof OpenOutcome.Accepted accepted) {
+        if (outcome instanceof FollowerOpenOutcome.Accepted accepted) {
             target.accepted(open.subscription());
             Following following = new Following();
             following.subscription = accepted.subscription();
@@ -293,9 +293,9 @@ final class ReplicationScript {
             following.leaderEpoch = open.leaderEpoch();
             following.cursor = open.logEndOffset();
             followings.put(id, following);
-        } else if (outcome instanceof OpenOutcome.Diverged diverged) {
+        } else if (outcome instanceof FollowerOpenOutcome.Diverged diverged) {
             target.diverged(open.subscription(), diverged.leaderEpoch(), diverged.endOffset());
-        } else if (outcome instanceof OpenOutcome.Restart restart) {
+        } else if (outcome instanceof FollowerOpenOutcome.Restart restart) {
             target.restart(open.subscription(), restart.from());
         }
         invariants.check();
@@ -303,11 +303,11 @@ final class ReplicationScript {
     }
 
     /** Opens until the leader accepts. Returns the earlier answers. */
-    List<OpenOutcome> follow(int id) throws IOException {
-        List<OpenOutcome> before = new ArrayList<>();
+    List<FollowerOpenOutcome> follow(int id) throws IOException {
+        List<FollowerOpenOutcome> before = new ArrayList<>();
         while (true) {
-            OpenOutcome outcome = open(id);
-            if (outcome instanceof OpenOutcome.Accepted) {
+            FollowerOpenOutcome outcome = open(id);
+            if (outcome instanceof FollowerOpenOutcome.Accepted) {
                 return before;
             }
             before.add(outcome);
@@ -382,7 +382,7 @@ final class ReplicationScript {
     }
 
     /** Acknowledges what the follower had stored at an earlier moment. */
-    void acknowledge(int id, ReplicationTarget.Vouched vouched) throws IOException {
+    void acknowledge(int id, ReplicationTarget.AcknowledgedState vouched) throws IOException {
         subscription(id)
                 .acknowledged(
                         vouched.offset(), vouched.logStartOffset(), vouched.compactedOffset());

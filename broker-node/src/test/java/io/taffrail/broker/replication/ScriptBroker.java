@@ -7,19 +7,19 @@ import io.taffrail.broker.replication.api.IsrProposals;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.ReplicaFaults;
 import io.taffrail.broker.replication.api.ReplicationTarget;
-import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
 import io.taffrail.broker.replication.decide.IsrProposal;
 import io.taffrail.broker.replication.decide.ProposalAnswer;
-import io.taffrail.broker.replication.decide.ReplicaRules;
+import io.taffrail.broker.replication.decide.ReplicaStateFactory;
 import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.broker.state.directory.DataDirectory;
-import io.taffrail.broker.state.directory.Machine;
-import io.taffrail.broker.state.directory.Stray;
+import io.taffrail.broker.state.directory.HostMachine;
+import io.taffrail.broker.state.directory.StrayLog;
 import io.taffrail.broker.testing.NoHolds;
 import io.taffrail.broker.testing.TestReplicas;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.PartitionLog;
-import io.taffrail.logstore.recovery.CleanMark;
+import io.taffrail.logstore.recovery.CleanShutdownMarker;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.MetadataChange;
@@ -45,7 +45,7 @@ import java.util.function.Consumer;
  * Broker of a {@link ReplicationScript}: the replicas of production on a simulated disk. Everything
  * runs in the caller's thread. Rounds of fsync can be delayed.
  */
-final class ScriptBroker implements Machine, ReplicaFaults, IsrProposals {
+final class ScriptBroker implements HostMachine, ReplicaFaults, IsrProposals {
     private record Asked(IsrProposal proposal, Consumer<ProposalAnswer> answer) {}
 
     private final int id;
@@ -59,7 +59,7 @@ final class ScriptBroker implements Machine, ReplicaFaults, IsrProposals {
     private int boots = 1;
     private long brokerEpoch;
     private DataDirectory directory;
-    private Replicas replicas; // null while the broker is down
+    private ReplicaSupervisor replicas; // null while the broker is down
     private ReplicationTarget target;
 
     ScriptBroker(int id, SimulatedClock clock) {
@@ -87,12 +87,12 @@ final class ScriptBroker implements Machine, ReplicaFaults, IsrProposals {
                         directory);
         directory.storeBrokerEpoch(epoch);
         replicas =
-                new Replicas(
+                new ReplicaSupervisor(
                         new ReplicaEnvironment(
                                 id,
                                 directory.directoryId(),
                                 () -> brokerEpoch,
-                                ReplicaRules.PROTOCOL,
+                                ReplicaStateFactory.PROTOCOL,
                                 ReplicationScript.LAG,
                                 clock,
                                 Runnable::run,
@@ -125,7 +125,8 @@ final class ScriptBroker implements Machine, ReplicaFaults, IsrProposals {
     }
 
     void cleanStop() throws IOException {
-        directory.writeCleanMark(new CleanMark(brokerEpoch, replicas.close().orElseThrow()));
+        directory.writeCleanMark(
+                new CleanShutdownMarker(brokerEpoch, replicas.close().orElseThrow()));
         processCrash();
     }
 
@@ -225,7 +226,7 @@ final class ScriptBroker implements Machine, ReplicaFaults, IsrProposals {
         return target;
     }
 
-    FollowerOpen open() {
+    FollowerOpenRequest open() {
         return ReplicationScript.now(target.open());
     }
 
@@ -293,7 +294,7 @@ final class ScriptBroker implements Machine, ReplicaFaults, IsrProposals {
     }
 
     /** Deletes the strays that are due, and returns them. */
-    List<Stray> deleteStrays(boolean lacksRoom) throws IOException {
+    List<StrayLog> deleteStrays(boolean lacksRoom) throws IOException {
         return directory.deleteStrays(replicas.strayRule(lacksRoom)::deletes);
     }
 

@@ -71,8 +71,8 @@ class SlowDiskTest {
     private ControllerChannels channels;
     private DataDirectory directory;
     private FaultReporter faults;
-    private Replicas replicas;
-    private ReplicaUpkeep upkeep;
+    private ReplicaSupervisor replicas;
+    private ReplicaMaintenance upkeep;
 
     @BeforeEach
     void start() throws Exception {
@@ -90,7 +90,7 @@ class SlowDiskTest {
         directory =
                 DataDirectory.open(disk, Path.of("/data"), BROKER, new SimulatedMachine(), clock);
         replicas =
-                new Replicas(
+                new ReplicaSupervisor(
                         TestReplicas.environment(
                                 BROKER, directory.directoryId(), faults, Runnable::run),
                         TestReplicas.logs(
@@ -102,10 +102,10 @@ class SlowDiskTest {
                         TopicDefaults.BUILT_IN);
         Duration never = Duration.ofDays(1);
         upkeep =
-                new ReplicaUpkeep(
+                new ReplicaMaintenance(
                         replicas,
                         new RetentionClock(clock),
-                        new ReplicaUpkeep.Intervals(never, never),
+                        new ReplicaMaintenance.Intervals(never, never),
                         process.executor("timer"),
                         process.executor("notes"),
                         process.executor("upkeep"));

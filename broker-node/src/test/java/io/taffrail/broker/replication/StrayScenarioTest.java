@@ -3,9 +3,9 @@ package io.taffrail.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.replication.api.OpenOutcome;
-import io.taffrail.broker.state.directory.Stray;
-import io.taffrail.broker.state.directory.StrayRule;
+import io.taffrail.broker.replication.api.FollowerOpenOutcome;
+import io.taffrail.broker.state.directory.StrayDeletionRule;
+import io.taffrail.broker.state.directory.StrayLog;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.ReplicaFault;
@@ -72,10 +72,10 @@ class StrayScenarioTest {
         script.hears(1);
 
         assertThat(script.subscription(3).ended()).isPresent();
-        assertThat(script.open(3)).isInstanceOf(OpenOutcome.Refused.class);
+        assertThat(script.open(3)).isInstanceOf(FollowerOpenOutcome.Refused.class);
 
         script.hears(3);
-        assertThat(script.open(3)).isInstanceOf(OpenOutcome.Accepted.class);
+        assertThat(script.open(3)).isInstanceOf(FollowerOpenOutcome.Accepted.class);
     }
 
     @Test
@@ -98,13 +98,14 @@ class StrayScenarioTest {
                 new ScriptController(List.of(3), Map.of(), id -> third.directoryId());
         controller.register(3);
         controller.elect(3, List.of(3));
-        Stray stray = new Stray(Path.of(third.log().directory() + ".stray"), Duration.ofDays(1));
-        assertThat(new StrayRule(controller.image(), 3, 0, false).deletes(stray)).isTrue();
+        StrayLog stray =
+                new StrayLog(Path.of(third.log().directory() + ".stray"), Duration.ofDays(1));
+        assertThat(new StrayDeletionRule(controller.image(), 3, 0, false).deletes(stray)).isTrue();
 
         controller.loseLeader();
 
-        assertThat(new StrayRule(controller.image(), 3, 0, false).deletes(stray)).isFalse();
-        assertThat(new StrayRule(controller.image(), 3, 0, true).deletes(stray)).isTrue();
+        assertThat(new StrayDeletionRule(controller.image(), 3, 0, false).deletes(stray)).isFalse();
+        assertThat(new StrayDeletionRule(controller.image(), 3, 0, true).deletes(stray)).isTrue();
     }
 
     @Test
@@ -116,11 +117,12 @@ class StrayScenarioTest {
         controller.elect(3, List.of(3));
         MetadataImage without =
                 controller.image().apply(new MetadataChange.TopicDeleted(ReplicationScript.TOPIC));
-        Stray stray = new Stray(Path.of(third.log().directory() + ".stray"), Duration.ZERO);
+        StrayLog stray = new StrayLog(Path.of(third.log().directory() + ".stray"), Duration.ZERO);
 
-        assertThat(new StrayRule(without, 3, epoch, true).deletes(stray)).isTrue();
-        assertThat(new StrayRule(without, 3, epoch, false).deletes(stray)).isFalse();
-        assertThat(new StrayRule(without, 3, epoch + 1, true).deletes(stray)).isFalse();
-        assertThat(new StrayRule(controller.image(), 3, epoch, true).deletes(stray)).isFalse();
+        assertThat(new StrayDeletionRule(without, 3, epoch, true).deletes(stray)).isTrue();
+        assertThat(new StrayDeletionRule(without, 3, epoch, false).deletes(stray)).isFalse();
+        assertThat(new StrayDeletionRule(without, 3, epoch + 1, true).deletes(stray)).isFalse();
+        assertThat(new StrayDeletionRule(controller.image(), 3, epoch, true).deletes(stray))
+                .isFalse();
     }
 }

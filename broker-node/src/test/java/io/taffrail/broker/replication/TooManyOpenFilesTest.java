@@ -36,7 +36,7 @@ class TooManyOpenFilesTest {
 
     private final SimulatedDisk disk = new SimulatedDisk(1);
     private DataDirectory directory;
-    private Replicas replicas;
+    private ReplicaSupervisor replicas;
 
     @BeforeEach
     void start() throws IOException {
@@ -44,7 +44,7 @@ class TooManyOpenFilesTest {
                 DataDirectory.open(
                         disk, Path.of("/data"), BROKER, new SimulatedMachine(), Clock.SYSTEM);
         replicas =
-                new Replicas(
+                new ReplicaSupervisor(
                         TestReplicas.environment(
                                 BROKER,
                                 directory.directoryId(),

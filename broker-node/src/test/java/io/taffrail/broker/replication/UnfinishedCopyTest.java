@@ -3,11 +3,11 @@ package io.taffrail.broker.replication;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.replication.api.OpenOutcome;
+import io.taffrail.broker.replication.api.FollowerOpenOutcome;
 import io.taffrail.broker.state.directory.StoredFormat;
 import io.taffrail.logstore.LogCompactor;
 import io.taffrail.logstore.PartitionLog;
-import io.taffrail.logstore.recovery.Checkpoint;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.batch.WriterIds;
@@ -101,7 +101,9 @@ class UnfinishedCopyTest {
         script.assign(1, 2);
         script.assign(1, 2, NEW);
 
-        assertThat(script.follow(NEW)).singleElement().isInstanceOf(OpenOutcome.Restart.class);
+        assertThat(script.follow(NEW))
+                .singleElement()
+                .isInstanceOf(FollowerOpenOutcome.Restart.class);
     }
 
     @Test
@@ -112,7 +114,9 @@ class UnfinishedCopyTest {
         StoredFormat.lower(script.broker(NEW).disk(), Path.of("/data"), 4);
         script.start(NEW);
 
-        assertThat(script.follow(NEW)).singleElement().isInstanceOf(OpenOutcome.Restart.class);
+        assertThat(script.follow(NEW))
+                .singleElement()
+                .isInstanceOf(FollowerOpenOutcome.Restart.class);
     }
 
     @Test
@@ -304,7 +308,7 @@ class UnfinishedCopyTest {
     }
 
     private void restartLeaderWithoutCheckpoint() throws IOException {
-        Path checkpoint = log(1).directory().resolve(Checkpoint.FILE_NAME);
+        Path checkpoint = log(1).directory().resolve(LogCheckpointFile.FILE_NAME);
         script.loseLeader();
         script.broker(1).cleanStop();
         script.broker(1).disk().delete(checkpoint);

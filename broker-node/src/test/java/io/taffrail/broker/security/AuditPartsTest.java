@@ -80,8 +80,8 @@ class AuditPartsTest {
                                 ResetGroupOffsetsResponse.newBuilder()
                                         .addResults(ResetResult.newBuilder().setError(why))
                                         .build()))
-                .extracting(
-                        response -> ItemResults.of(response).orElseThrow().failures().toString())
+                .extracting(response ->
+                        ItemResultSummary.of(response).orElseThrow().failures().toString())
                 .containsOnly("{OVERLOADED=1}");
     }
 
@@ -91,7 +91,7 @@ class AuditPartsTest {
         response.addResultsBuilder().setChanged(true);
         response.addResultsBuilder();
 
-        assertThat(ItemResults.of(response.build()).orElseThrow().failures())
+        assertThat(ItemResultSummary.of(response.build()).orElseThrow().failures())
                 .isEqualTo(Map.of("UNCHANGED", 1));
     }
 

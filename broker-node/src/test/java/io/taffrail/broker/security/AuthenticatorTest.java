@@ -57,7 +57,7 @@ class AuthenticatorTest {
 
     private final SimulatedClock clock = new SimulatedClock(System.currentTimeMillis());
     private final ListAppender<ILoggingEvent> warnings = new ListAppender<>();
-    private final Logger logger = (Logger) LoggerFactory.getLogger(IssuerKeys.class);
+    private final Logger logger = (Logger) LoggerFactory.getLogger(TokenIssuerKeys.class);
     private volatile CompletableFuture<String> published;
     private ECKey key;
     private HttpServer issuer;
@@ -111,7 +111,7 @@ class AuthenticatorTest {
                         false,
                         Optional.empty()),
                 null,
-                new Passwords(
+                new PasswordVerifier(
                         () -> MetadataImage.EMPTY,
                         Optional::empty,
                         new AwaitedRestore(false),
@@ -168,7 +168,7 @@ class AuthenticatorTest {
                 .identify(
                         new Authenticator.Peer(session, InetAddress.getLoopbackAddress(), false),
                         "Bearer " + token)
-                .thenApply(Caller::principal)
+                .thenApply(CallerIdentity::principal)
                 .exceptionally(thrown -> {
                     LogFailure why = ((RefusedException) thrown.getCause()).failure();
                     return why.error() + " " + why.message();

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.broker.testing.SampleCluster;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessRule;
-import io.taffrail.model.access.Mechanism;
+import io.taffrail.model.access.ScramPasswordVerifier;
+import io.taffrail.model.access.ScramVariant;
 import io.taffrail.model.access.UserChange;
-import io.taffrail.model.access.Verifier;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.tier.BackupChange;
@@ -44,9 +44,9 @@ class AwaitedRestoreTest {
     }
 
     private static MetadataChange user() {
-        byte[] key = new byte[Mechanism.SCRAM_SHA_256.keyBytes()];
-        Verifier verifier =
-                Verifier.of(Mechanism.SCRAM_SHA_256, 4_096, new byte[1], key, key)
+        byte[] key = new byte[ScramVariant.SCRAM_SHA_256.keyBytes()];
+        ScramPasswordVerifier verifier =
+                ScramPasswordVerifier.of(ScramVariant.SCRAM_SHA_256, 4_096, new byte[1], key, key)
                         .withSecret(new byte[1]);
         return new MetadataChange.AccessChanged(
                 AccessChange.of(UserChange.set("ada", List.of(verifier))));

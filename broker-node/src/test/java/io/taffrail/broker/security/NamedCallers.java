@@ -9,7 +9,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.stub.MetadataUtils;
-import io.taffrail.model.access.Rights;
+import io.taffrail.model.access.PrincipalRights;
 import java.util.Optional;
 
 /** Replacement for the access control that believes the principal in a header, and allows all. */
@@ -30,7 +30,7 @@ public final class NamedCallers implements ServerInterceptor {
         CallRights rights =
                 new CallRights(
                         Optional.ofNullable(headers.get(NAME)),
-                        () -> Rights.ALL,
+                        () -> PrincipalRights.ALL,
                         denied -> {},
                         why -> {});
         return Contexts.interceptCall(

@@ -7,9 +7,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
-import io.taffrail.model.access.Mechanism;
+import io.taffrail.model.access.ScramPasswordVerifier;
+import io.taffrail.model.access.ScramVariant;
 import io.taffrail.model.access.UserChange;
-import io.taffrail.model.access.Verifier;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -27,9 +27,9 @@ final class ScramExchangeTest {
                     + ",p=dHzbZapWIk4jUhN+Ute9ytag9zjfMHgsqmmiz7AndVQ=";
 
     /** Keys of the password "pencil". */
-    private static final Verifier VERIFIER =
-            new Verifier(
-                    Mechanism.SCRAM_SHA_256,
+    private static final ScramPasswordVerifier VERIFIER =
+            new ScramPasswordVerifier(
+                    ScramVariant.SCRAM_SHA_256,
                     4_096,
                     "W22ZaJ0SNY7soEsUEjb6gQ==",
                     "WG5d8oPm3OtcPnkdi4Uo7BkeZkBFzpcXkuLmtbsT4qY=",
@@ -56,9 +56,10 @@ final class ScramExchangeTest {
     @Test
     void anOldPasswordGetsItsOwnSignatureAndKeepsItsTokenUntilItIsRevoked()
             throws RefusedException {
-        String other = Verifier.text(new byte[32]);
-        Verifier next =
-                new Verifier(Mechanism.SCRAM_SHA_256, 4_096, VERIFIER.salt(), other, other, other);
+        String other = ScramPasswordVerifier.text(new byte[32]);
+        ScramPasswordVerifier next =
+                new ScramPasswordVerifier(
+                        ScramVariant.SCRAM_SHA_256, 4_096, VERIFIER.salt(), other, other, other);
         AccessPolicy both =
                 AccessPolicy.EMPTY.apply(
                         AccessChange.of(UserChange.set("user", List.of(next), List.of(VERIFIER))));

@@ -6,12 +6,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.AccessRule;
-import io.taffrail.model.access.Mechanism;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
+import io.taffrail.model.access.ScramPasswordVerifier;
+import io.taffrail.model.access.ScramVariant;
 import io.taffrail.model.access.UserChange;
-import io.taffrail.model.access.Verifier;
 import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -22,8 +22,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests which principals keep the names of their writers (T2). */
 class SecurityConfigTest {
-    private static final Verifier VERIFIER =
-            Verifier.of(Mechanism.SCRAM_SHA_256, 4_096, new byte[1], new byte[32], new byte[32]);
+    private static final ScramPasswordVerifier VERIFIER =
+            ScramPasswordVerifier.of(
+                    ScramVariant.SCRAM_SHA_256, 4_096, new byte[1], new byte[32], new byte[32]);
     private static final AccessPolicy POLICY =
             AccessPolicy.EMPTY.apply(
                     AccessChange.add(

@@ -131,7 +131,7 @@ class TokenVerifierTest {
         return token.serialize();
     }
 
-    private Caller verify(String token) throws RefusedException {
+    private CallerIdentity verify(String token) throws RefusedException {
         try {
             return verifier.verify(token).join().caller();
         } catch (CompletionException e) {
@@ -142,11 +142,11 @@ class TokenVerifierTest {
     @Test
     void aCallerLearnsThatItsKeyIsWithdrawn() throws Exception {
         String token = signed(claims(), first, "first");
-        Caller caller = verify(token);
+        CallerIdentity caller = verify(token);
         assertThat(caller.isKeyWithdrawn().getAsBoolean()).isFalse();
 
         published = new JWKSet(second);
-        Caller other = verify(signed(claims(), second, "second"));
+        CallerIdentity other = verify(signed(claims(), second, "second"));
 
         assertThat(caller.isKeyWithdrawn().getAsBoolean()).isTrue();
         assertThat(other.isKeyWithdrawn().getAsBoolean()).isFalse();

@@ -21,7 +21,7 @@ import io.taffrail.broker.admin.requests.NodeSetting;
 import io.taffrail.broker.admin.watch.WatchTopicsMethod;
 import io.taffrail.broker.backups.store.BackupAccess;
 import io.taffrail.broker.backups.store.TierAccess;
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.transport.peer.NettyChannelFactory;
 import io.taffrail.broker.transport.peer.PeerChannels;
 import io.taffrail.broker.transport.server.ApiLimits;
@@ -82,7 +82,7 @@ public final class ApiFixture implements AutoCloseable {
                         view,
                         controller,
                         partitions,
-                        new Forwarding(peers, view, executor, executor, Clock.SYSTEM),
+                        new RequestForwarder(peers, view, executor, executor, Clock.SYSTEM),
                         new ProgressReports(NODE_ID, view, progress, peers),
                         ApiFixture::directories,
                         (broker, request) -> CompletableFuture.completedFuture(Optional.empty()),
@@ -100,7 +100,7 @@ public final class ApiFixture implements AutoCloseable {
                                 Duration.ZERO,
                                 (request, atMost) -> new CompletableFuture<>(),
                                 (topicId, point, deletion) -> point.get().thenCompose(deletion),
-                                new BackupAccess.Readers() {
+                                new BackupAccess.GroupsAndQueues() {
                                     @Override
                                     public Found find(RestoreReadersRequest request) {
                                         throw new UnsupportedOperationException();

@@ -10,7 +10,7 @@ import io.taffrail.api.internal.v1.ChangeQuorumResponse;
 import io.taffrail.api.internal.v1.PlanAssignmentsRequest;
 import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.api.v1.PlanReassignmentResponse;
-import io.taffrail.broker.state.metadata.ActiveController;
+import io.taffrail.broker.state.metadata.ControllerRequests;
 import io.taffrail.model.cluster.MetadataChange;
 import java.time.Duration;
 import java.util.List;
@@ -22,7 +22,7 @@ import java.util.function.Supplier;
 /**
  * Active controller whose answers a test chooses. Without a choice, it never answers. Thread-safe.
  */
-public final class FakeActiveController implements ActiveController {
+public final class FakeActiveController implements ControllerRequests {
     private volatile PlanAssignmentsRequest planned = PlanAssignmentsRequest.getDefaultInstance();
     private final List<AdministerRequest> administered = new CopyOnWriteArrayList<>();
     private volatile Function<AdministerRequest, CompletableFuture<AdministerResponse>>

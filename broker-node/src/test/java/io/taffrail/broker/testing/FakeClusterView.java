@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.testing;
 
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.state.metadata.ClusterView;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
@@ -67,7 +67,7 @@ public final class FakeClusterView implements ClusterView {
     }
 
     @Override
-    public Subscription subscribe(Consumer<MetadataImage> listener) {
+    public ListenerRegistration subscribe(Consumer<MetadataImage> listener) {
         Consumer<MetadataImage> own =
                 new Consumer<>() { // a new object, because lambdas may be shared
                     @Override
@@ -85,7 +85,7 @@ public final class FakeClusterView implements ClusterView {
     }
 
     @Override
-    public Subscription whenOutOfTouch(Runnable listener) {
+    public ListenerRegistration whenOutOfTouch(Runnable listener) {
         outOfTouch.add(listener);
         return () -> outOfTouch.remove(listener);
     }

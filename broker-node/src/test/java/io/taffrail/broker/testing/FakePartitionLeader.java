@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.testing;
 
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.ClientTraffic;
-import io.taffrail.broker.replication.api.LeaderShares;
+import io.taffrail.broker.replication.api.LeaderTransactionParts;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.decide.LeaderState;
 import io.taffrail.broker.transport.stream.LogQueues;
@@ -50,7 +50,7 @@ import java.util.function.BooleanSupplier;
  */
 public final class FakePartitionLeader implements PartitionLeader, AutoCloseable {
     private final PartitionLog log;
-    private volatile Optional<LeaderShares> shares = Optional.empty();
+    private volatile Optional<LeaderTransactionParts> shares = Optional.empty();
     private final ClientTraffic traffic = new ClientTraffic();
     private final LogQueues queues = new LogQueues(ForkJoinPool.commonPool());
     private final int leaderEpoch;
@@ -398,11 +398,11 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
     }
 
     @Override
-    public LeaderShares shares() {
+    public LeaderTransactionParts shares() {
         return shares.orElseThrow();
     }
 
-    public void setShares(LeaderShares given) {
+    public void setShares(LeaderTransactionParts given) {
         shares = Optional.of(given);
     }
 
@@ -430,7 +430,7 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
     }
 
     @Override
-    public List<LeaderState.Standing> followers() {
+    public List<LeaderState.FollowerPosition> followers() {
         return List.of();
     }
 
@@ -445,7 +445,7 @@ public final class FakePartitionLeader implements PartitionLeader, AutoCloseable
     }
 
     @Override
-    public Subscription subscribe(Runnable listener) {
+    public ListenerRegistration subscribe(Runnable listener) {
         Runnable own = new Runnable() { // a new object, because lambdas may be shared
                     @Override
                     public void run() {

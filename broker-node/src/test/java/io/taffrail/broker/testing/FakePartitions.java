@@ -2,9 +2,9 @@
 package io.taffrail.broker.testing;
 
 import io.taffrail.broker.replication.api.PartitionLeader;
+import io.taffrail.broker.replication.api.PartitionLocator;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.replication.api.PartitionQuery;
-import io.taffrail.broker.replication.api.Partitions;
 import io.taffrail.broker.replication.api.ReadableReplica;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -17,7 +17,7 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /** Partitions that a test defines. Queries for others get UNKNOWN_TOPIC. Thread-safe. */
-public final class FakePartitions implements Partitions {
+public final class FakePartitions implements PartitionLocator {
     private final Map<String, CompletableFuture<PartitionLookup>> lookups =
             new ConcurrentHashMap<>();
     private final Map<TopicPartition, ReadableReplica> followers = new ConcurrentHashMap<>();

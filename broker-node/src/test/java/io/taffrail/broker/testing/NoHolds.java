@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.testing;
 
-import io.taffrail.broker.replication.hold.Holds;
+import io.taffrail.broker.replication.hold.RetentionHolds;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;
@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /** Holds for tests that have no queues or groups. */
-public final class NoHolds implements Holds {
+public final class NoHolds implements RetentionHolds {
     @Override
     public CompletableFuture<Long> ofQueues(PartitionLog log, long expiredEnd) {
         return CompletableFuture.completedFuture(expiredEnd);

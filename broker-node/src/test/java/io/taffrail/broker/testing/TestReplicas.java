@@ -9,7 +9,7 @@ import io.taffrail.broker.replication.api.ReplicaBackups;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.api.ReplicaFaults;
 import io.taffrail.broker.replication.api.ReplicaTiers;
-import io.taffrail.broker.replication.decide.ReplicaRules;
+import io.taffrail.broker.replication.decide.ReplicaStateFactory;
 import io.taffrail.broker.state.directory.DataDirectory;
 import io.taffrail.logstore.DiskReserve;
 import io.taffrail.logstore.files.FileSystem;
@@ -75,7 +75,7 @@ public final class TestReplicas {
                 brokerId,
                 directoryId,
                 () -> 1,
-                ReplicaRules.PROTOCOL,
+                ReplicaStateFactory.PROTOCOL,
                 Duration.ofSeconds(5),
                 Clock.SYSTEM,
                 Runnable::run,

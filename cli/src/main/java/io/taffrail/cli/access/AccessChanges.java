@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.access;
 
-import io.taffrail.cli.Connection;
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.TaffrailClient;
+import io.taffrail.client.control.AdminReply;
 import io.taffrail.client.control.RemoteAdmin;
-import io.taffrail.client.control.Reply;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.Quota;
 import java.io.IOException;
@@ -19,9 +19,9 @@ import java.util.function.Function;
 /** Sender of changes to rules and quotas. */
 final class AccessChanges {
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
-    AccessChanges(Streams streams, Connection connection) {
+    AccessChanges(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -30,7 +30,7 @@ final class AccessChanges {
      * Sends a change and prints the answer if the output is JSON. Returns whether it had an effect.
      */
     boolean send(AccessChange change, OutputOption output) throws IOException {
-        Reply<Boolean> changed =
+        AdminReply<Boolean> changed =
                 ask(
                         admin -> admin.access().alter(change),
                         change.quotas().stream()
@@ -51,7 +51,7 @@ final class AccessChanges {
         try (TaffrailClient client = connection.open()) {
             RemoteAdmin admin = RemoteAdmin.of(client.admin());
             T answer = TaffrailClient.await(call.apply(admin));
-            Enforcement.warnings(admin, quotas).forEach(streams.err()::warn);
+            UnenforcedAccessWarnings.warnings(admin, quotas).forEach(streams.err()::warn);
             return answer;
         }
     }

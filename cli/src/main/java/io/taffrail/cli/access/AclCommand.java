@@ -3,15 +3,15 @@ package io.taffrail.cli.access;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Table;
+import io.taffrail.cli.TextTable;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.AccessCheck;
 import io.taffrail.client.admin.Caller;
-import io.taffrail.client.control.Reply;
+import io.taffrail.client.control.AdminReply;
 import io.taffrail.model.PlainText;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessRule;
@@ -29,10 +29,10 @@ import picocli.CommandLine.Mixin;
                 "Show and change what principals may do. Everything without a rule is denied.")
 public final class AclCommand {
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
     private final AccessChanges changes;
 
-    public AclCommand(Streams streams, Connection connection) {
+    public AclCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
         this.changes = new AccessChanges(streams, connection);
@@ -40,13 +40,14 @@ public final class AclCommand {
 
     @Command(name = "list", description = "List the rules, sorted by principal.")
     void list(@Mixin OutputOption output) throws IOException {
-        List<Reply<AccessRule>> rules = changes.ask(admin -> admin.access().rules(), List.of());
+        List<AdminReply<AccessRule>> rules =
+                changes.ask(admin -> admin.access().rules(), List.of());
         if (output.json()) {
             ProtoJson.print(streams.out(), rules);
             return;
         }
-        Table table = new Table("PRINCIPAL", "OPERATION", "RESOURCE");
-        Reply.values(rules)
+        TextTable table = new TextTable("PRINCIPAL", "OPERATION", "RESOURCE");
+        AdminReply.values(rules)
                 .forEach(rule -> table.row(rule.principal(), rule.operation(), rule.resource()));
         table.writeTo(streams.out());
     }
@@ -55,9 +56,9 @@ public final class AclCommand {
             name = "whoami",
             description = "Show your own principal, and the rules that apply to it.")
     void whoami(@Mixin OutputOption output) throws IOException {
-        Reply<Caller> reply = connection.ask(admin -> admin.access().caller());
+        AdminReply<Caller> reply = connection.ask(admin -> admin.access().caller());
         if (!reply.value().enforced()) {
-            streams.err().warn(Enforcement.WITHOUT_TLS);
+            streams.err().warn(UnenforcedAccessWarnings.WITHOUT_TLS);
         }
         if (output.json()) {
             ProtoJson.print(streams.out(), reply);
@@ -69,7 +70,7 @@ public final class AclCommand {
                         ? "a node, or a client without TLS"
                         : caller.principal();
         streams.out().write((PlainText.line(name) + "\n\n").getBytes(UTF_8));
-        Table table = new Table("OPERATION", "RESOURCE");
+        TextTable table = new TextTable("OPERATION", "RESOURCE");
         caller.rules().forEach(rule -> table.row(rule.operation(), rule.resource()));
         table.writeTo(streams.out());
     }
@@ -79,8 +80,8 @@ public final class AclCommand {
         AccessRule rule = arguments.matchable();
         boolean changed = changes.send(AccessChange.add(rule), output);
         streams.err().println((changed ? "added the rule: " : "the rule exists already: ") + rule);
-        LiteralNames.warning(rule.principal()).ifPresent(streams.err()::println);
-        LiteralNames.warning(rule.name()).ifPresent(streams.err()::println);
+        LiteralNameWarnings.warning(rule.principal()).ifPresent(streams.err()::println);
+        LiteralNameWarnings.warning(rule.name()).ifPresent(streams.err()::println);
     }
 
     @Command(name = "remove", description = "Remove a rule. Open streams that depend on it end.")
@@ -101,7 +102,7 @@ public final class AclCommand {
         AccessRule asked = arguments.exact();
         Permission permission =
                 new Permission(asked.operation(), asked.kind(), asked.name().text());
-        Reply<AccessCheck> reply =
+        AdminReply<AccessCheck> reply =
                 connection.ask(admin -> admin.access().check(asked.principal().text(), permission));
         AccessCheck check = reply.value();
         if (output.json()) {
@@ -110,7 +111,7 @@ public final class AclCommand {
             streams.out().write((PlainText.line(sentence(check)) + "\n").getBytes(UTF_8));
         }
         if (!check.enforced()) {
-            streams.err().warn(Enforcement.WITHOUT_TLS);
+            streams.err().warn(UnenforcedAccessWarnings.WITHOUT_TLS);
         }
         return check.allowed() ? ExitCode.OK : ExitCode.SOFTWARE;
     }

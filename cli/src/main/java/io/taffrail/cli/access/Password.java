@@ -6,12 +6,12 @@ import com.ongres.scram.common.ScramMechanism;
 import com.ongres.scram.common.StringPreparation;
 import io.taffrail.api.transport.SecretFile;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.SupportedCluster;
+import io.taffrail.cli.SupportedClusterCheck;
 import io.taffrail.client.Admin;
-import io.taffrail.model.access.Mechanism;
-import io.taffrail.model.access.Salt;
+import io.taffrail.model.access.ScramPasswordVerifier;
+import io.taffrail.model.access.ScramSalt;
+import io.taffrail.model.access.ScramVariant;
 import io.taffrail.model.access.UserChange;
-import io.taffrail.model.access.Verifier;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.security.SecureRandom;
@@ -76,18 +76,18 @@ public final class Password {
 
     /** Returns the change that sets it with the salt of a new user. */
     public UserChange change(String clusterId, boolean mustBeNew) {
-        Salt salt = Salt.usual(clusterId, user);
+        ScramSalt salt = ScramSalt.usual(clusterId, user);
         return new UserChange(user, verifiers(mechanism -> salt), List.of(), mustBeNew);
     }
 
-    List<Verifier> verifiers(Function<Mechanism, Salt> salts) {
-        return Stream.of(Mechanism.values())
+    List<ScramPasswordVerifier> verifiers(Function<ScramVariant, ScramSalt> salts) {
+        return Stream.of(ScramVariant.values())
                 .map(each -> verifier(each, salts.apply(each)))
                 .toList();
     }
 
-    private Verifier verifier(Mechanism mechanism, Salt salt) {
-        byte[] bytes = Verifier.bytes(salt.base64());
+    private ScramPasswordVerifier verifier(ScramVariant mechanism, ScramSalt salt) {
+        byte[] bytes = ScramPasswordVerifier.bytes(salt.base64());
         ScramMechanism scram = ScramMechanism.byName(mechanism.toString());
         byte[] salted =
                 ScramFunctions.saltedPassword(
@@ -96,7 +96,7 @@ public final class Password {
                         text.toCharArray(),
                         bytes,
                         salt.iterations());
-        return Verifier.of(
+        return ScramPasswordVerifier.of(
                 mechanism,
                 salt.iterations(),
                 bytes,
@@ -105,6 +105,6 @@ public final class Password {
     }
 
     public static String clusterIdOf(Admin admin) throws CommandFailedException {
-        return SupportedCluster.describe(admin).clusterId();
+        return SupportedClusterCheck.describe(admin).clusterId();
     }
 }

@@ -4,13 +4,13 @@ package io.taffrail.cli.access;
 import static io.taffrail.client.TaffrailClient.await;
 
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.SupportedCluster;
+import io.taffrail.cli.SupportedClusterCheck;
 import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.client.control.RemoteAdmin;
-import io.taffrail.model.access.Mechanism;
-import io.taffrail.model.access.Salt;
+import io.taffrail.model.access.ScramPasswordVerifier;
+import io.taffrail.model.access.ScramSalt;
+import io.taffrail.model.access.ScramVariant;
 import io.taffrail.model.access.UserChange;
-import io.taffrail.model.access.Verifier;
 import io.taffrail.model.cluster.FeatureLevel;
 import java.util.List;
 import java.util.Map;
@@ -22,16 +22,18 @@ import java.util.Map;
  */
 public final class PasswordChanges {
     private final ClusterDescription cluster;
-    private final Map<String, Map<Mechanism, Salt>> salts;
+    private final Map<String, Map<ScramVariant, ScramSalt>> salts;
 
-    private PasswordChanges(ClusterDescription cluster, Map<String, Map<Mechanism, Salt>> salts) {
+    private PasswordChanges(
+            ClusterDescription cluster, Map<String, Map<ScramVariant, ScramSalt>> salts) {
         this.cluster = cluster;
         this.salts = salts;
     }
 
     /** Asks the cluster for the salts of its users. */
     public static PasswordChanges read(RemoteAdmin admin) throws CommandFailedException {
-        return new PasswordChanges(SupportedCluster.describe(admin), await(admin.access().salts()));
+        return new PasswordChanges(
+                SupportedClusterCheck.describe(admin), await(admin.access().salts()));
     }
 
     /** Returns the change after which only this password works. */
@@ -56,9 +58,9 @@ public final class PasswordChanges {
         return UserChange.revokeOld(user);
     }
 
-    private List<Verifier> verifiersOf(Password password) {
-        Map<Mechanism, Salt> present = salts.getOrDefault(password.user(), Map.of());
-        Salt usual = Salt.usual(cluster.clusterId(), password.user());
+    private List<ScramPasswordVerifier> verifiersOf(Password password) {
+        Map<ScramVariant, ScramSalt> present = salts.getOrDefault(password.user(), Map.of());
+        ScramSalt usual = ScramSalt.usual(cluster.clusterId(), password.user());
         return password.verifiers(mechanism -> present.getOrDefault(mechanism, usual));
     }
 

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.access;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.QuantityConverters;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Table;
-import io.taffrail.cli.Units;
+import io.taffrail.cli.TextTable;
 import io.taffrail.cli.json.ProtoJson;
-import io.taffrail.client.control.Reply;
+import io.taffrail.client.control.AdminReply;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.PatternChecks;
@@ -31,7 +31,7 @@ public final class QuotaCommand {
     private final Streams streams;
     private final AccessChanges changes;
 
-    public QuotaCommand(Streams streams, Connection connection) {
+    public QuotaCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.changes = new AccessChanges(streams, connection);
     }
@@ -60,34 +60,34 @@ public final class QuotaCommand {
         @Option(
                 names = "--bytes-in",
                 paramLabel = "BYTES",
-                converter = Units.ByteRate.class,
+                converter = QuantityConverters.ByteRate.class,
                 description = "Limit the produced bytes per second, such as 10M.")
         private long bytesIn;
 
         @Option(
                 names = "--bytes-out",
                 paramLabel = "BYTES",
-                converter = Units.ByteRate.class,
+                converter = QuantityConverters.ByteRate.class,
                 description = "Limit the consumed bytes per second.")
         private long bytesOut;
 
         @Option(
                 names = "--requests",
                 paramLabel = "RATE",
-                converter = Units.Rate.class,
+                converter = QuantityConverters.Rate.class,
                 description = "Limit the requests per second.")
         private long requests;
     }
 
     @Command(name = "list", description = "List the quotas, sorted by principal. 0 means no limit.")
     void list(@Mixin OutputOption output) throws IOException {
-        List<Reply<Quota>> quotas = changes.ask(admin -> admin.access().quotas(), List.of());
+        List<AdminReply<Quota>> quotas = changes.ask(admin -> admin.access().quotas(), List.of());
         if (output.json()) {
             ProtoJson.print(streams.out(), quotas);
             return;
         }
-        Table table = new Table("PRINCIPAL", "BYTES IN/S", "BYTES OUT/S", "REQUESTS/S");
-        Reply.values(quotas)
+        TextTable table = new TextTable("PRINCIPAL", "BYTES IN/S", "BYTES OUT/S", "REQUESTS/S");
+        AdminReply.values(quotas)
                 .forEach(quota ->
                         table.row(
                                 quota.principal(),
@@ -111,7 +111,7 @@ public final class QuotaCommand {
         }
         changes.send(AccessChange.set(quota), output);
         streams.err().println("set the quota of " + quota.principal());
-        LiteralNames.warning(quota.principal()).ifPresent(streams.err()::println);
+        LiteralNameWarnings.warning(quota.principal()).ifPresent(streams.err()::println);
     }
 
     @Command(name = "remove", description = "Remove a quota.")

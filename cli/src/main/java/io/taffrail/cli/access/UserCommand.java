@@ -5,19 +5,19 @@ import static io.taffrail.client.TaffrailClient.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.collect.Lists;
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Plural;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Table;
+import io.taffrail.cli.TextTable;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.UserDescription;
+import io.taffrail.client.control.AdminReply;
 import io.taffrail.client.control.RemoteAdmin;
-import io.taffrail.client.control.Reply;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.AccessRule;
@@ -47,9 +47,9 @@ public final class UserCommand {
     private static final int ITEMS_IN_A_CALL = 1_000;
 
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
-    public UserCommand(Streams streams, Connection connection) {
+    public UserCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -133,8 +133,8 @@ public final class UserCommand {
         @Option(names = "--admin", description = "Let the user do everything.")
         private boolean isAdministrator;
 
-        Grants grants() {
-            return new Grants(read, write, groups, queues, transactionalIds, isAdministrator);
+        UserGrants grants() {
+            return new UserGrants(read, write, groups, queues, transactionalIds, isAdministrator);
         }
     }
 
@@ -182,9 +182,9 @@ public final class UserCommand {
                                                             + user
                                                             + "'"
                                                     : text(all)));
-            rules.forEach(
-                    rule -> LiteralNames.warning(rule.name()).ifPresent(streams.err()::println));
-            Enforcement.warnings(admin, List.of()).forEach(streams.err()::warn);
+            rules.forEach(rule ->
+                    LiteralNameWarnings.warning(rule.name()).ifPresent(streams.err()::println));
+            UnenforcedAccessWarnings.warnings(admin, List.of()).forEach(streams.err()::warn);
         }
     }
 
@@ -239,7 +239,7 @@ public final class UserCommand {
             RemoteAdmin admin = RemoteAdmin.of(client.admin());
             requireUser(admin, user);
             UserChange change = PasswordChanges.read(admin).revokeOld(user);
-            Reply<Boolean> done = await(admin.access().alter(AccessChange.of(change)));
+            AdminReply<Boolean> done = await(admin.access().alter(AccessChange.of(change)));
             if (output.json()) {
                 ProtoJson.print(streams.out(), done);
             }
@@ -255,14 +255,14 @@ public final class UserCommand {
     void list(@Mixin OutputOption output) throws IOException {
         try (TaffrailClient client = connection.open()) {
             RemoteAdmin admin = RemoteAdmin.of(client.admin());
-            List<Reply<UserDescription>> users = await(admin.access().users());
+            List<AdminReply<UserDescription>> users = await(admin.access().users());
             if (output.json()) {
                 ProtoJson.print(streams.out(), users);
                 return;
             }
             AccessPolicy policy = await(admin.describeAccess());
-            Table table = new Table("USER", "MECHANISMS", "OLD PASSWORD", "RULES");
-            for (UserDescription user : Reply.values(users)) {
+            TextTable table = new TextTable("USER", "MECHANISMS", "OLD PASSWORD", "RULES");
+            for (UserDescription user : AdminReply.values(users)) {
                 List<AccessRule> rules = rulesOf(user.name(), policy);
                 table.row(
                         user.name(),
@@ -298,7 +298,7 @@ public final class UserCommand {
                         "you are signed in as %s, and a user cannot delete itself. Use another administrator"
                                 .formatted(user));
             }
-            Reply<Boolean> done = delete(admin, user, rules, acls);
+            AdminReply<Boolean> done = delete(admin, user, rules, acls);
             if (output.json()) {
                 ProtoJson.print(streams.out(), done);
             }
@@ -314,7 +314,7 @@ public final class UserCommand {
      * Removes a user together with its rules, so that its programs learn the real cause. Rules that
      * exceed one call go first, so that the command can be repeated after a failure.
      */
-    private static Reply<Boolean> delete(
+    private static AdminReply<Boolean> delete(
             RemoteAdmin admin, String user, List<AccessRule> rules, List<KafkaAcl> acls) {
         AccessChange last =
                 AccessChange.set(Quota.none(User.principalOf(user)))

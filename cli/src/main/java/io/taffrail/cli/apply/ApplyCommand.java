@@ -3,15 +3,15 @@ package io.taffrail.cli.apply;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
-import io.taffrail.cli.Consent;
+import io.taffrail.cli.ConsentOption;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.StandardOutput.ReaderGoneException;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.access.Enforcement;
-import io.taffrail.cli.access.LiteralNames;
+import io.taffrail.cli.access.LiteralNameWarnings;
+import io.taffrail.cli.access.UnenforcedAccessWarnings;
 import io.taffrail.cli.topic.TopicWarnings;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
@@ -19,7 +19,7 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.control.RemoteAdmin;
-import io.taffrail.console.records.Forecast;
+import io.taffrail.console.records.RetentionLossForecast;
 import io.taffrail.model.LogError;
 import io.taffrail.model.PlainText;
 import io.taffrail.model.access.AccessPolicy;
@@ -56,10 +56,10 @@ import picocli.CommandLine.Parameters;
         })
 public final class ApplyCommand implements Callable<Integer> {
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
     @Mixin private OutputOption output;
-    @Mixin private Consent consent;
+    @Mixin private ConsentOption consent;
 
     @Parameters(paramLabel = "FILE", description = "The file, or - for stdin.")
     private Path file;
@@ -74,7 +74,7 @@ public final class ApplyCommand implements Callable<Integer> {
     @Option(names = "--dry-run", description = "Check and print the changes, but make none.")
     private boolean dryRun;
 
-    public ApplyCommand(Streams streams, Connection connection) {
+    public ApplyCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -82,15 +82,15 @@ public final class ApplyCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         try {
-            Wanted wanted = read();
-            Declared former = readPrevious();
+            DesiredState wanted = read();
+            PreviouslyDeclaredAccess former = readPrevious();
             warnOfLiteralNames(wanted);
             wanted.warnings().forEach(each -> warnAt(each.line(), each.value()));
             try (TaffrailClient client = connection.open()) {
                 apply(wanted, former, client);
             }
             return ExitCode.OK;
-        } catch (Mistake e) {
+        } catch (ApplyFileException e) {
             streams.err()
                     .println(
                             "taffrail apply: %s, %s. Nothing was changed"
@@ -99,31 +99,31 @@ public final class ApplyCommand implements Callable<Integer> {
         }
     }
 
-    private Wanted read() throws IOException, Mistake {
+    private DesiredState read() throws IOException, ApplyFileException {
         if (file.toString().equals("-")) {
-            return WantedFile.read(streams.in(), Path.of(""));
+            return DesiredStateReader.read(streams.in(), Path.of(""));
         }
         if (Files.isDirectory(file)) {
             throw new CommandFailedException(file + " is a directory: name a file");
         }
         try (InputStream in = Files.newInputStream(file)) {
-            return WantedFile.read(in, file.resolveSibling(""));
+            return DesiredStateReader.read(in, file.resolveSibling(""));
         }
     }
 
-    private Declared readPrevious() throws IOException {
+    private PreviouslyDeclaredAccess readPrevious() throws IOException {
         if (previous == null) {
-            return Declared.NOTHING;
+            return PreviouslyDeclaredAccess.NOTHING;
         }
         try (InputStream in = Files.newInputStream(previous)) {
-            return WantedFile.readDeclared(in);
-        } catch (Mistake e) {
+            return DesiredStateReader.readDeclared(in);
+        } catch (ApplyFileException e) {
             throw new CommandFailedException(
                     "%s, %s. Nothing was changed".formatted(previous, e.getMessage()), e);
         }
     }
 
-    private void warnOfLiteralNames(Wanted wanted) {
+    private void warnOfLiteralNames(DesiredState wanted) {
         wanted.rules()
                 .forEach(rule -> warn(rule.line(), rule.value().principal(), rule.value().name()));
         wanted.quotas().forEach(quota -> warn(quota.line(), quota.value().principal()));
@@ -131,23 +131,23 @@ public final class ApplyCommand implements Callable<Integer> {
 
     private void warn(int line, NamePattern... names) {
         for (NamePattern name : names) {
-            LiteralNames.warning(name)
+            LiteralNameWarnings.warning(name)
                     .ifPresent(warning -> streams.err().println(place(line) + warning));
         }
     }
 
-    private void warnOfTopics(Wanted wanted, Map<String, TopicDescription> topics) {
-        for (Wanted.At<Wanted.Topic> topic : wanted.topics()) {
+    private void warnOfTopics(DesiredState wanted, Map<String, TopicDescription> topics) {
+        for (DesiredState.At<DesiredState.Topic> topic : wanted.topics()) {
             TopicDescription present = topics.get(topic.value().name());
             if (present != null) {
-                Difference.unmendedLack(topic.value(), present)
+                ApplyPlanner.unmendedLack(topic.value(), present)
                         .ifPresent(warning -> streams.err().println(place(topic.line()) + warning));
             }
         }
     }
 
-    private void warnOfUnusedSettings(Wanted wanted, Map<String, TopicDescription> topics) {
-        for (Wanted.At<Wanted.Topic> topic : wanted.topics()) {
+    private void warnOfUnusedSettings(DesiredState wanted, Map<String, TopicDescription> topics) {
+        for (DesiredState.At<DesiredState.Topic> topic : wanted.topics()) {
             Map<String, String> given = new LinkedHashMap<>();
             topic.value().config().forEach((key, value) -> given.put(key, value.value()));
             TopicWarnings.ofSettings(
@@ -164,47 +164,47 @@ public final class ApplyCommand implements Callable<Integer> {
         return "%s, line %d: ".formatted(file, line);
     }
 
-    private void apply(Wanted wanted, Declared former, TaffrailClient client)
-            throws Mistake, IOException {
+    private void apply(DesiredState wanted, PreviouslyDeclaredAccess former, TaffrailClient client)
+            throws ApplyFileException, IOException {
         Admin admin = client.admin();
         Map<String, TopicDescription> topics =
                 present(
                         wanted.topics(),
-                        Wanted.Topic::name,
+                        DesiredState.Topic::name,
                         admin::describeTopic,
                         LogError.UNKNOWN_TOPIC);
         Map<String, QueueSettings> queues =
                 present(
                         wanted.queues(),
-                        Wanted.Queue::name,
+                        DesiredState.Queue::name,
                         name -> admin.describeQueue(name).thenApply(queue -> queue.settings()),
                         LogError.UNKNOWN_GROUP);
         boolean namesAccess =
                 !wanted.rules().isEmpty()
                         || !wanted.quotas().isEmpty()
                         || !wanted.users().isEmpty()
-                        || !former.equals(Declared.NOTHING);
-        UserDifference users = new UserDifference(wanted, former, RemoteAdmin.of(admin));
+                        || !former.equals(PreviouslyDeclaredAccess.NOTHING);
+        ApplyUserPlanner users = new ApplyUserPlanner(wanted, former, RemoteAdmin.of(admin));
         // Describing it needs a permission.
         AccessPolicy access =
                 namesAccess
                         ? TaffrailClient.await(RemoteAdmin.of(admin).access().describeWithAcls())
                         : AccessPolicy.EMPTY;
-        List<Change> changes =
-                Difference.between(wanted.withMoreRules(users.rules()), topics, queues, access);
+        List<ApplyStep> changes =
+                ApplyPlanner.between(wanted.withMoreRules(users.rules()), topics, queues, access);
         changes.addAll(users.removals(access));
         changes.addAll(users.deletions());
         users.addPasswords(changes, warning -> warnAt(warning.line(), warning.value()));
         warnOfTopics(wanted, topics);
-        Changer changer = new Changer(RemoteAdmin.of(admin));
-        Map<Change, Forecast> forecasts = validate(changes, changer, client);
+        ApplyStepExecutor changer = new ApplyStepExecutor(RemoteAdmin.of(admin));
+        Map<ApplyStep, RetentionLossForecast> forecasts = validate(changes, changer, client);
         topics.putAll(changer.newTopics());
-        QueueCheck.check(wanted, topics, queues);
+        DesiredQueueCheck.check(wanted, topics, queues);
         warnOfUnusedSettings(wanted, topics);
         if (namesAccess) {
-            Enforcement.warnings(
+            UnenforcedAccessWarnings.warnings(
                             RemoteAdmin.of(admin),
-                            wanted.quotas().stream().map(Wanted.At::value).toList())
+                            wanted.quotas().stream().map(DesiredState.At::value).toList())
                     .forEach(streams.err()::warn);
         }
         confirmLosses(forecasts);
@@ -216,13 +216,13 @@ public final class ApplyCommand implements Callable<Integer> {
 
     /** Returns the descriptions of the wanted things that exist, by name. */
     private <W, D> Map<String, D> present(
-            List<Wanted.At<W>> wanted,
+            List<DesiredState.At<W>> wanted,
             Function<W, String> name,
             Function<String, CompletableFuture<D>> describe,
             LogError unknown)
             throws CommandFailedException {
         Map<String, D> found = new HashMap<>();
-        for (Wanted.At<W> each : wanted) {
+        for (DesiredState.At<W> each : wanted) {
             try {
                 found.put(
                         name.apply(each.value()),
@@ -241,14 +241,15 @@ public final class ApplyCommand implements Callable<Integer> {
     /**
      * Lets the cluster check all changes, and returns the forecasts of those that delete records.
      */
-    private Map<Change, Forecast> validate(
-            List<Change> changes, Changer changer, TaffrailClient client) throws IOException {
-        Map<Change, Forecast> forecasts = new LinkedHashMap<>();
-        for (Change change : changes) {
+    private Map<ApplyStep, RetentionLossForecast> validate(
+            List<ApplyStep> changes, ApplyStepExecutor changer, TaffrailClient client)
+            throws IOException {
+        Map<ApplyStep, RetentionLossForecast> forecasts = new LinkedHashMap<>();
+        for (ApplyStep change : changes) {
             try {
                 changer.validate(change);
-                if (change instanceof Change.Configure configure) {
-                    Forecast.of(client, configure.topic(), configure.to(), Set.of())
+                if (change instanceof ApplyStep.Configure configure) {
+                    RetentionLossForecast.of(client, configure.topic(), configure.to(), Set.of())
                             .ifPresent(found -> forecasts.put(change, found));
                 }
             } catch (TaffrailException e) {
@@ -258,7 +259,7 @@ public final class ApplyCommand implements Callable<Integer> {
         return forecasts;
     }
 
-    private void confirmLosses(Map<Change, Forecast> forecasts) throws IOException {
+    private void confirmLosses(Map<ApplyStep, RetentionLossForecast> forecasts) throws IOException {
         List<String> losses = new ArrayList<>();
         forecasts.forEach((change, found) -> {
             for (String sentence : found.sentences()) {
@@ -272,10 +273,10 @@ public final class ApplyCommand implements Callable<Integer> {
         consent.require(streams, losses, "Apply the file?");
     }
 
-    private void confirmDeletions(List<Change> changes) throws IOException {
+    private void confirmDeletions(List<ApplyStep> changes) throws IOException {
         List<String> losses = new ArrayList<>();
-        for (Change change : changes) {
-            if (change instanceof Change.DeleteUser user && !dryRun) {
+        for (ApplyStep change : changes) {
+            if (change instanceof ApplyStep.DeleteUser user && !dryRun) {
                 losses.add(
                         "user '%s' would be deleted, because it has left the file"
                                 .formatted(user.name()));
@@ -284,7 +285,7 @@ public final class ApplyCommand implements Callable<Integer> {
         consent.require(streams, losses, "Apply the file?");
     }
 
-    private void confirmGrowth(Changer changer) throws IOException {
+    private void confirmGrowth(ApplyStepExecutor changer) throws IOException {
         List<String> harms =
                 changer.reorderings().entrySet().stream()
                         .map(each -> place(each.getKey().line()) + each.getValue())
@@ -296,9 +297,12 @@ public final class ApplyCommand implements Callable<Integer> {
         }
     }
 
-    private void make(List<Change> changes, Changer changer, Map<Change, Forecast> forecasts)
+    private void make(
+            List<ApplyStep> changes,
+            ApplyStepExecutor changer,
+            Map<ApplyStep, RetentionLossForecast> forecasts)
             throws IOException {
-        for (Change change : changes) {
+        for (ApplyStep change : changes) {
             try {
                 if (!dryRun) {
                     changer.make(change);
@@ -326,8 +330,9 @@ public final class ApplyCommand implements Callable<Integer> {
                 List.of(place(line) + cause.getMessage(), outcome), cause);
     }
 
-    private void show(Change change, Optional<Forecast> forecast) throws IOException {
-        Change.Description description = change.describe();
+    private void show(ApplyStep change, Optional<RetentionLossForecast> forecast)
+            throws IOException {
+        ApplyStep.Description description = change.describe();
         try {
             if (!output.json()) {
                 streams.out().write((PlainText.line(change.text()) + "\n").getBytes(UTF_8));

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.backup;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandGroup;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
 import picocli.CommandLine.Command;
 
@@ -16,12 +16,12 @@ import picocli.CommandLine.Command;
 public final class BackupCommand {
     private BackupCommand() {}
 
-    public static CommandGroup group(Streams streams, Connection connection) {
+    public static CommandGroup group(Streams streams, CliClientFactory connection) {
         return CommandGroup.of(
                 new BackupCommand(),
-                new ListCommand(streams, connection),
-                new NowCommand(streams, connection),
-                new VerifyCommand(streams),
-                new DeleteCommand(streams, connection));
+                new BackupListCommand(streams, connection),
+                new BackupNowCommand(streams, connection),
+                new BackupVerifyCommand(streams),
+                new BackupDeleteCommand(streams, connection));
     }
 }

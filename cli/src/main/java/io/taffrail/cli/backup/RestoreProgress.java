@@ -7,7 +7,7 @@ import io.taffrail.cli.ProgressLine;
 import io.taffrail.cli.Streams;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.control.BackupCalls;
+import io.taffrail.client.control.BackupAdminCalls;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.Set;
@@ -23,12 +23,12 @@ final class RestoreProgress {
     private static final Duration FORMER_DAMAGE = Duration.ofSeconds(15);
 
     private final Streams streams;
-    private final BackupCalls calls;
+    private final BackupAdminCalls calls;
     private final ProgressLine line;
     private final Set<String> reported = new HashSet<>();
     private long lines;
 
-    RestoreProgress(Streams streams, BackupCalls calls) {
+    RestoreProgress(Streams streams, BackupAdminCalls calls) {
         this.streams = streams;
         this.calls = calls;
         this.line = new ProgressLine(streams);
@@ -50,7 +50,7 @@ final class RestoreProgress {
     }
 
     private boolean isDone(boolean overlooksDamage) throws CommandFailedException {
-        BackupCalls.State cluster;
+        BackupAdminCalls.State cluster;
         try {
             cluster = TaffrailClient.await(calls.state(true));
         } catch (TaffrailException e) {
@@ -64,7 +64,7 @@ final class RestoreProgress {
                         .noneMatch(problem -> problem.isIncompleteRestore())) {
             return true;
         }
-        for (BackupCalls.Problem problem : cluster.problems()) {
+        for (BackupAdminCalls.Problem problem : cluster.problems()) {
             String text = problem.text();
             if (problem.isDamagedRestore()) {
                 if (overlooksDamage) {

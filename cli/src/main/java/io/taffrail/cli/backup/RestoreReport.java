@@ -4,15 +4,16 @@ package io.taffrail.cli.backup;
 import io.taffrail.cli.Plural;
 import io.taffrail.cli.StandardError;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Table;
+import io.taffrail.cli.TextTable;
 import io.taffrail.client.control.ClusterRestore;
 import io.taffrail.client.control.RecoveryPoint;
 
 /** Words about a restore, before and after it. */
 record RestoreReport(Streams streams, ClusterRestore request, ClusterRestore.Plan plan) {
-    Table table() {
-        Table table =
-                new Table("TOPIC", "PARTITIONS", "REPLICAS", "OFFSETS", "BYTES TO FETCH", "NOTES");
+    TextTable table() {
+        TextTable table =
+                new TextTable(
+                        "TOPIC", "PARTITIONS", "REPLICAS", "OFFSETS", "BYTES TO FETCH", "NOTES");
         table.omitIfEmpty("NOTES");
         for (ClusterRestore.Topic topic : plan.topics()) {
             table.row(
@@ -38,7 +39,7 @@ record RestoreReport(Streams streams, ClusterRestore request, ClusterRestore.Pla
                         .formatted(
                                 plan.resumed() ? "continues the restore that goes" : "goes",
                                 point.time(),
-                                PointOptions.ageOf(point)));
+                                RecoveryPointOptions.ageOf(point)));
         if (!request.copyName().isEmpty()) {
             err.println(
                     "The copy has no groups or queues, and keeps its records until you delete it. '%s' does not change."

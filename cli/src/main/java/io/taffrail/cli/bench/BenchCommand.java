@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.bench;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandGroup;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
 import picocli.CommandLine.Command;
 
@@ -17,7 +17,7 @@ import picocli.CommandLine.Command;
 public final class BenchCommand {
     private BenchCommand() {}
 
-    public static CommandGroup group(Streams streams, Connection connection) {
+    public static CommandGroup group(Streams streams, CliClientFactory connection) {
         return CommandGroup.of(
                 new BenchCommand(),
                 new BenchProduceCommand(streams, connection),

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.bench;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.ProgressLine;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.records.RecordConsumption;
@@ -36,7 +36,7 @@ final class BenchConsumeCommand implements Callable<Integer> {
     private static final int MOST_RECORDS_AT_ONCE = 10_000;
 
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
     @Mixin private BenchTopic topic;
 
@@ -53,7 +53,7 @@ final class BenchConsumeCommand implements Callable<Integer> {
     private long records;
     private long bytes;
 
-    BenchConsumeCommand(Streams streams, Connection connection) {
+    BenchConsumeCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -71,7 +71,7 @@ final class BenchConsumeCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private Figures measure(Consumer consumer, List<PartitionRef> partitions)
+    private BenchResult measure(Consumer consumer, List<PartitionRef> partitions)
             throws IOException, InterruptedException {
         ProgressLine progress = new ProgressLine(streams);
         OptionalDouble cpuBefore = serverCpu.seconds();
@@ -90,7 +90,7 @@ final class BenchConsumeCommand implements Callable<Integer> {
         long nanos = System.nanoTime() - started;
         progress.end();
         OptionalDouble cpuSeconds = serverCpu.since(cpuBefore, streams);
-        return new Figures(
+        return new BenchResult(
                 "consume",
                 "topic " + topic.name() + ", partitions " + partitions.size(),
                 records,

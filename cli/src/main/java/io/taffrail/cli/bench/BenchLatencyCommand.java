@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.bench;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.ProgressLine;
+import io.taffrail.cli.QuantityConverters;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Units;
-import io.taffrail.cli.records.Answers;
+import io.taffrail.cli.records.ProduceResultTracker;
 import io.taffrail.client.Consumer;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Producer;
@@ -49,7 +49,7 @@ final class BenchLatencyCommand implements Callable<Integer> {
     private static final long WARM_UP_RATE = 3000;
 
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
     @Spec private CommandSpec spec;
 
@@ -71,7 +71,7 @@ final class BenchLatencyCommand implements Callable<Integer> {
     @Option(
             names = "--rate",
             paramLabel = "RATE",
-            converter = Units.Rate.class,
+            converter = QuantityConverters.Rate.class,
             defaultValue = "1000",
             description = "Send RATE records per second. Default: ${DEFAULT-VALUE}.")
     private long rate;
@@ -86,7 +86,7 @@ final class BenchLatencyCommand implements Callable<Integer> {
                             + " per second, so that Java compiles its code. Default: ${DEFAULT-VALUE}.")
     private long warmUp;
 
-    BenchLatencyCommand(Streams streams, Connection connection) {
+    BenchLatencyCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -113,14 +113,14 @@ final class BenchLatencyCommand implements Callable<Integer> {
                 if (warmUp > 0) {
                     measure(producer, consumer, recordBytes, warmUp, WARM_UP_RATE);
                 }
-                Figures figures = measure(producer, consumer, recordBytes, records, rate);
+                BenchResult figures = measure(producer, consumer, recordBytes, records, rate);
                 output.show(figures, streams.out());
             }
         }
         return ExitCode.OK;
     }
 
-    private Figures measure(
+    private BenchResult measure(
             Producer producer, Consumer consumer, int recordBytes, long records, long rate)
             throws IOException, InterruptedException {
         long run = ThreadLocalRandom.current().nextLong();
@@ -130,7 +130,8 @@ final class BenchLatencyCommand implements Callable<Integer> {
         reading.start();
         OptionalDouble cpuBefore = serverCpu.seconds();
         long started = System.nanoTime();
-        Latency acknowledged = send(producer, new StampedValues(run, recordBytes), records, rate);
+        BenchLatencyRecorder acknowledged =
+                send(producer, new StampedValues(run, recordBytes), records, rate);
         reading.join(LAST_RECORDS_WITHIN.toMillis());
         long nanos = System.nanoTime() - started;
         OptionalDouble cpuSeconds = serverCpu.since(cpuBefore, streams);
@@ -140,7 +141,7 @@ final class BenchLatencyCommand implements Callable<Integer> {
         Map<String, Histogram> latencies = new LinkedHashMap<>();
         latencies.put("acknowledged", acknowledged.histogram());
         latencies.put("consumed", tail.latency().histogram());
-        return new Figures(
+        return new BenchResult(
                 "latency",
                 options.text()
                         + ", partitions "
@@ -156,10 +157,11 @@ final class BenchLatencyCommand implements Callable<Integer> {
     }
 
     /** Sends each record when it is due, and waits until all are acknowledged. */
-    private Latency send(Producer producer, StampedValues values, long records, long rate)
+    private BenchLatencyRecorder send(
+            Producer producer, StampedValues values, long records, long rate)
             throws IOException, InterruptedException {
-        Latency latency = new Latency();
-        Answers answers = new Answers(producer);
+        BenchLatencyRecorder latency = new BenchLatencyRecorder();
+        ProduceResultTracker answers = new ProduceResultTracker(producer);
         ProgressLine progress = new ProgressLine(streams);
         long started = System.nanoTime();
         for (long i = 0; i < records && answers.firstFailure().isEmpty(); i++) {

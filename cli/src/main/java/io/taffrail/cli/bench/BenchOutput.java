@@ -18,11 +18,11 @@ final class BenchOutput {
                             + " ${DEFAULT-VALUE}.")
     private OutputFormat output;
 
-    void show(Figures figures, OutputStream out) throws IOException {
+    void show(BenchResult figures, OutputStream out) throws IOException {
         if (output == OutputFormat.JSON) {
-            FiguresPrinter.writeJson(figures, out);
+            BenchResultPrinter.writeJson(figures, out);
         } else {
-            FiguresPrinter.writeTable(figures, out);
+            BenchResultPrinter.writeTable(figures, out);
         }
     }
 }

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.bench;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.ProgressLine;
+import io.taffrail.cli.QuantityConverters;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Units;
-import io.taffrail.cli.records.Answers;
+import io.taffrail.cli.records.ProduceResultTracker;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
@@ -38,7 +38,7 @@ final class BenchProduceCommand implements Callable<Integer> {
     private static final long DEFAULT_RECORDS = 1_000_000;
 
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
     @Spec private CommandSpec spec;
 
@@ -59,11 +59,11 @@ final class BenchProduceCommand implements Callable<Integer> {
     @Option(
             names = "--bytes",
             paramLabel = "SIZE",
-            converter = Units.Bytes.class,
+            converter = QuantityConverters.Bytes.class,
             description = "Send SIZE bytes of values, instead of --records.")
     private Long bytes;
 
-    BenchProduceCommand(Streams streams, Connection connection) {
+    BenchProduceCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -78,7 +78,7 @@ final class BenchProduceCommand implements Callable<Integer> {
         try (TaffrailClient client = connection.open()) {
             int partitions = topic.findOrMake(client.admin(), wanted, streams.err()).size();
             try (Producer producer = client.newProducer(settings)) {
-                Figures figures = measure(producer, count, recordBytes, partitions);
+                BenchResult figures = measure(producer, count, recordBytes, partitions);
                 output.show(figures, streams.out());
             }
         }
@@ -105,11 +105,11 @@ final class BenchProduceCommand implements Callable<Integer> {
         return count;
     }
 
-    private Figures measure(Producer producer, long count, int recordBytes, int partitions)
+    private BenchResult measure(Producer producer, long count, int recordBytes, int partitions)
             throws IOException, InterruptedException {
-        Payloads payloads = new Payloads(recordBytes);
-        Latency latency = new Latency();
-        Answers answers = new Answers(producer);
+        BenchPayloads payloads = new BenchPayloads(recordBytes);
+        BenchLatencyRecorder latency = new BenchLatencyRecorder();
+        ProduceResultTracker answers = new ProduceResultTracker(producer);
         ProgressLine progress = new ProgressLine(streams);
         OptionalDouble cpuBefore = serverCpu.seconds();
         long started = System.nanoTime();
@@ -125,7 +125,7 @@ final class BenchProduceCommand implements Callable<Integer> {
         progress.end();
         OptionalDouble cpuSeconds = serverCpu.since(cpuBefore, streams);
         requireNoFailure(answers);
-        return new Figures(
+        return new BenchResult(
                 "produce",
                 options.text() + ", partitions " + partitions,
                 count,
@@ -135,7 +135,7 @@ final class BenchProduceCommand implements Callable<Integer> {
                 cpuSeconds);
     }
 
-    static void requireNoFailure(Answers answers) throws CommandFailedException {
+    static void requireNoFailure(ProduceResultTracker answers) throws CommandFailedException {
         if (answers.firstFailure().isPresent()) {
             Throwable cause = answers.firstFailure().get().cause();
             throw new CommandFailedException(
@@ -145,7 +145,8 @@ final class BenchProduceCommand implements Callable<Integer> {
         }
     }
 
-    private static String text(Answers answers, long count, int recordBytes, long nanos) {
+    private static String text(
+            ProduceResultTracker answers, long count, int recordBytes, long nanos) {
         long done = answers.acknowledged();
         return String.format(
                 Locale.ROOT,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.bench;
 
-import io.taffrail.cli.Units;
+import io.taffrail.cli.QuantityConverters;
 import io.taffrail.cli.records.AcksNames;
 import io.taffrail.cli.records.CompressionNames;
 import io.taffrail.client.ProducerSettings;
@@ -23,7 +23,7 @@ final class ProducerOptions {
     @Option(
             names = "--record-bytes",
             paramLabel = "SIZE",
-            converter = Units.IntBytes.class,
+            converter = QuantityConverters.IntBytes.class,
             defaultValue = "1024",
             description = "Size of each record's value in bytes. Default: ${DEFAULT-VALUE}.")
     private int recordBytes;
@@ -31,7 +31,7 @@ final class ProducerOptions {
     @Option(
             names = "--batch-bytes",
             paramLabel = "SIZE",
-            converter = Units.IntBytes.class,
+            converter = QuantityConverters.IntBytes.class,
             defaultValue = "262144",
             description = "Send a batch when it reaches SIZE bytes. Default: ${DEFAULT-VALUE}.")
     private int batchBytes;
@@ -39,7 +39,7 @@ final class ProducerOptions {
     @Option(
             names = "--linger-ms",
             paramLabel = "MS",
-            converter = Units.Millis.class,
+            converter = QuantityConverters.Millis.class,
             defaultValue = "5",
             description =
                     "Let a batch wait up to MS milliseconds for more records. Default:"

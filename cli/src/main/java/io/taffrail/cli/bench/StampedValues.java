@@ -8,12 +8,12 @@ final class StampedValues {
     static final int STAMP_BYTES = 2 * Long.BYTES;
 
     private final long run;
-    private final Payloads payloads;
+    private final BenchPayloads payloads;
 
     /** Creates values of {@code bytes} bytes each, at least {@link #STAMP_BYTES}. */
     StampedValues(long run, int bytes) {
         this.run = run;
-        this.payloads = new Payloads(bytes);
+        this.payloads = new BenchPayloads(bytes);
     }
 
     /** Returns a new value. {@code dueNanos} is a value of {@link System#nanoTime}. */

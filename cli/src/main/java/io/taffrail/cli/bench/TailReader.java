@@ -19,7 +19,7 @@ final class TailReader implements Runnable {
     private final Consumer consumer;
     private final long run;
     private final long expected;
-    private final Latency latency = new Latency();
+    private final BenchLatencyRecorder latency = new BenchLatencyRecorder();
     private volatile long seen;
     private volatile boolean stopped;
     private volatile TaffrailException failure;
@@ -68,7 +68,7 @@ final class TailReader implements Runnable {
         return seen;
     }
 
-    Latency latency() {
+    BenchLatencyRecorder latency() {
         return latency;
     }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.cluster;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandGroup;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.reassign.DecommissionCommand;
-import io.taffrail.cli.reassign.UnregisterCommand;
+import io.taffrail.cli.reassign.BrokerDecommissionCommand;
+import io.taffrail.cli.reassign.BrokerUnregisterCommand;
 import picocli.CommandLine.Command;
 
 /** {@code taffrail broker} and its subcommands. */
@@ -13,11 +13,11 @@ import picocli.CommandLine.Command;
 public final class BrokerCommand {
     private BrokerCommand() {}
 
-    public static CommandGroup group(Streams streams, Connection connection) {
+    public static CommandGroup group(Streams streams, CliClientFactory connection) {
         return CommandGroup.of(
                 new BrokerCommand(),
                 new BrokerDescribeCommand(streams, connection),
-                new DecommissionCommand(streams, connection),
-                new UnregisterCommand(streams, connection));
+                new BrokerDecommissionCommand(streams, connection),
+                new BrokerUnregisterCommand(streams, connection));
     }
 }

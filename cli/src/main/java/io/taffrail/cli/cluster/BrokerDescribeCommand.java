@@ -3,19 +3,19 @@ package io.taffrail.cli.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.IdOption;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Plural;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Table;
+import io.taffrail.cli.TextTable;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.BrokerDescription;
 import io.taffrail.client.admin.BrokerEndpoint;
 import io.taffrail.client.admin.BrokerSetting;
 import io.taffrail.client.admin.DirectoryDescription;
-import io.taffrail.client.control.Reply;
+import io.taffrail.client.control.AdminReply;
 import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.util.List;
@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
         description = "Show a broker: its registration, endpoints, disks and load.")
 final class BrokerDescribeCommand implements Callable<Integer> {
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
     @Mixin private OutputOption output;
 
@@ -45,7 +45,7 @@ final class BrokerDescribeCommand implements Callable<Integer> {
             description = "List the node's configuration instead, with the source of each value.")
     private boolean settings;
 
-    BrokerDescribeCommand(Streams streams, Connection connection) {
+    BrokerDescribeCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -56,7 +56,7 @@ final class BrokerDescribeCommand implements Callable<Integer> {
             writeSettings(connection.ask(admin -> admin.cluster().settings(brokerId)));
             return ExitCode.OK;
         }
-        Reply<BrokerDescription> broker =
+        AdminReply<BrokerDescription> broker =
                 connection.ask(admin -> admin.cluster().describeBroker(brokerId));
         if (output.json()) {
             ProtoJson.print(streams.out(), broker);
@@ -66,7 +66,7 @@ final class BrokerDescribeCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private void writeSettings(List<Reply<BrokerSetting>> all) throws IOException {
+    private void writeSettings(List<AdminReply<BrokerSetting>> all) throws IOException {
         if (all.isEmpty()) {
             throw new CommandFailedException(
                     "broker %d does not answer, or has a version that cannot show its settings"
@@ -76,8 +76,8 @@ final class BrokerDescribeCommand implements Callable<Integer> {
             ProtoJson.print(streams.out(), all);
             return;
         }
-        Table table = new Table("SETTING", "VALUE", "SOURCE");
-        for (BrokerSetting each : Reply.values(all)) {
+        TextTable table = new TextTable("SETTING", "VALUE", "SOURCE");
+        for (BrokerSetting each : AdminReply.values(all)) {
             table.row(
                     each.name(), each.value(), each.source().isEmpty() ? "default" : each.source());
         }
@@ -101,7 +101,7 @@ final class BrokerDescribeCommand implements Callable<Integer> {
                                         Plural.of(broker.replicaCount(), "replica"),
                                         broker.controller() ? "; is a controller too" : "");
         streams.out().write(head.getBytes(UTF_8));
-        Table endpoints = new Table("ENDPOINT", "ADDRESS");
+        TextTable endpoints = new TextTable("ENDPOINT", "ADDRESS");
         for (BrokerEndpoint endpoint : broker.endpoints()) {
             endpoints.row(endpoint.kind().name().toLowerCase(Locale.ROOT), endpoint.address());
         }
@@ -110,9 +110,9 @@ final class BrokerDescribeCommand implements Callable<Integer> {
         directories(broker).writeTo(streams.out());
     }
 
-    private static Table directories(BrokerDescription broker) {
-        Table table =
-                new Table(
+    private static TextTable directories(BrokerDescription broker) {
+        TextTable table =
+                new TextTable(
                         "DIRECTORY",
                         "STATE",
                         "REPLICAS",

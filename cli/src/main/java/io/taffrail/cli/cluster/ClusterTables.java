@@ -3,7 +3,7 @@ package io.taffrail.cli.cluster;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.taffrail.cli.Table;
+import io.taffrail.cli.TextTable;
 import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.model.cluster.FeatureLevel;
@@ -32,7 +32,8 @@ public final class ClusterTables {
                                 cluster.featureLevel(),
                                 upgrade(cluster));
         out.write(head.getBytes(UTF_8));
-        Table table = new Table("BROKER", "STATE", "ADDRESS", "RACK", "NOTES", "SAFE TO REMOVE");
+        TextTable table =
+                new TextTable("BROKER", "STATE", "ADDRESS", "RACK", "NOTES", "SAFE TO REMOVE");
         for (BrokerSummary broker : cluster.brokers()) {
             table.row(
                     broker.brokerId(),

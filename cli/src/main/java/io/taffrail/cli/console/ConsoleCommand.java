@@ -2,19 +2,19 @@
 package io.taffrail.cli.console;
 
 import io.taffrail.api.transport.SecretFile;
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.records.DescriptorsOption;
-import io.taffrail.cli.records.JsonFormat;
+import io.taffrail.cli.records.JsonRecordFormat;
 import io.taffrail.client.ClientSettings;
 import io.taffrail.client.Credentials;
 import io.taffrail.console.Console;
 import io.taffrail.console.ConsoleSettings;
 import io.taffrail.console.values.MessageType;
 import io.taffrail.console.values.TopicTypes;
+import io.taffrail.console.web.ConsoleAddressing;
 import io.taffrail.console.web.ConsoleTls;
-import io.taffrail.console.web.Front;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -44,7 +44,7 @@ public final class ConsoleCommand implements Callable<Integer> {
     public static final int PORT = 9680;
 
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
     @Spec private CommandSpec spec;
 
@@ -125,7 +125,7 @@ public final class ConsoleCommand implements Callable<Integer> {
                     "Show and take the keys of a topic as JSON of this message type. TOPIC may end with *. Can be repeated.")
     private Map<String, String> keyTypes = Map.of();
 
-    public ConsoleCommand(Streams streams, Connection connection) {
+    public ConsoleCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -177,8 +177,8 @@ public final class ConsoleCommand implements Callable<Integer> {
         }
     }
 
-    private Front front() throws IOException {
-        Front front = Front.of(hosts, path, proxies);
+    private ConsoleAddressing front() throws IOException {
+        ConsoleAddressing front = ConsoleAddressing.of(hosts, path, proxies);
         return accessKey == null ? front : front.withKey(SecretFile.text(accessKey).strip());
     }
 
@@ -200,7 +200,7 @@ public final class ConsoleCommand implements Callable<Integer> {
     /** Starts a console whose downloads {@code produce --format json} reads. */
     public static Console start(ConsoleSettings settings) throws IOException {
         try {
-            return Console.start(settings, JsonFormat::export);
+            return Console.start(settings, JsonRecordFormat::export);
         } catch (IOException e) {
             throw new CommandFailedException(e.getMessage(), e);
         }
@@ -211,7 +211,7 @@ public final class ConsoleCommand implements Callable<Integer> {
      */
     public static Console startBeside(String bootstrap, Credentials credentials, int port)
             throws IOException {
-        ClientSettings client = Connection.settings(bootstrap).withCredentials(credentials);
+        ClientSettings client = CliClientFactory.settings(bootstrap).withCredentials(credentials);
         try {
             return start(ConsoleSettings.onLoopback(client, port));
         } catch (IOException e) {

@@ -2,8 +2,8 @@
 package io.taffrail.cli.controller;
 
 import io.taffrail.cli.AddressOption;
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.IdOption;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
@@ -13,8 +13,8 @@ import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.ControllerRef;
 import io.taffrail.client.admin.NewController;
 import io.taffrail.client.admin.QuorumPeer;
+import io.taffrail.client.control.AdminReply;
 import io.taffrail.client.control.RemoteAdmin;
-import io.taffrail.client.control.Reply;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
 import java.util.List;
@@ -36,7 +36,7 @@ import picocli.CommandLine.Parameters;
         })
 public final class AddControllerCommand implements Callable<Integer> {
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
     @Mixin private OutputOption output;
 
@@ -86,7 +86,7 @@ public final class AddControllerCommand implements Callable<Integer> {
         }
     }
 
-    public AddControllerCommand(Streams streams, Connection connection) {
+    public AddControllerCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -96,7 +96,7 @@ public final class AddControllerCommand implements Callable<Integer> {
         return QuorumMembers.change(connection, streams, output, this::add);
     }
 
-    private List<Reply<QuorumPeer>> add(RemoteAdmin admin) throws CommandFailedException {
+    private List<AdminReply<QuorumPeer>> add(RemoteAdmin admin) throws CommandFailedException {
         NewController added =
                 new NewController(
                         new ControllerRef(nodeId, directoryId),

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.controller;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Table;
+import io.taffrail.cli.TextTable;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.ControllerRef;
 import io.taffrail.client.admin.QuorumPeer;
+import io.taffrail.client.control.AdminReply;
 import io.taffrail.client.control.RemoteAdmin;
-import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.List;
 import java.util.Locale;
@@ -65,13 +65,14 @@ final class QuorumMembers {
 
     /** Change to the group. Returns the members after the change. */
     interface Change {
-        List<Reply<QuorumPeer>> make(RemoteAdmin admin) throws IOException;
+        List<AdminReply<QuorumPeer>> make(RemoteAdmin admin) throws IOException;
     }
 
     /** Runs a change and shows the members after it. */
-    static int change(Connection connection, Streams streams, OutputOption output, Change change)
+    static int change(
+            CliClientFactory connection, Streams streams, OutputOption output, Change change)
             throws IOException {
-        List<Reply<QuorumPeer>> peers;
+        List<AdminReply<QuorumPeer>> peers;
         try (TaffrailClient client = connection.open()) {
             peers = change.make(RemoteAdmin.of(client.admin()));
         }
@@ -79,14 +80,15 @@ final class QuorumMembers {
         return ExitCode.OK;
     }
 
-    private static void show(List<Reply<QuorumPeer>> peers, Streams streams, OutputOption output)
+    private static void show(
+            List<AdminReply<QuorumPeer>> peers, Streams streams, OutputOption output)
             throws IOException {
         if (output.json()) {
             ProtoJson.print(streams.out(), peers);
             return;
         }
-        Table table = new Table("NODE", "ROLE", "RAFT", "API", "DIRECTORY");
-        for (QuorumPeer peer : Reply.values(peers)) {
+        TextTable table = new TextTable("NODE", "ROLE", "RAFT", "API", "DIRECTORY");
+        for (QuorumPeer peer : AdminReply.values(peers)) {
             table.row(
                     peer.nodeId(),
                     peer.role().name().toLowerCase(Locale.ROOT),

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.controller;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.IdOption;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.QuorumPeer;
+import io.taffrail.client.control.AdminReply;
 import io.taffrail.client.control.RemoteAdmin;
-import io.taffrail.client.control.Reply;
 import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
         })
 public final class RemoveControllerCommand implements Callable<Integer> {
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
     @Mixin private OutputOption output;
 
@@ -48,7 +48,7 @@ public final class RemoveControllerCommand implements Callable<Integer> {
 
     @Spec private CommandSpec spec;
 
-    public RemoveControllerCommand(Streams streams, Connection connection) {
+    public RemoveControllerCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -61,7 +61,7 @@ public final class RemoveControllerCommand implements Callable<Integer> {
         return QuorumMembers.change(connection, streams, output, this::remove);
     }
 
-    private List<Reply<QuorumPeer>> remove(RemoteAdmin admin) throws CommandFailedException {
+    private List<AdminReply<QuorumPeer>> remove(RemoteAdmin admin) throws CommandFailedException {
         return TaffrailClient.await(
                 admin.controllers().remove(QuorumMembers.find(admin, nodeId, directoryId)));
     }

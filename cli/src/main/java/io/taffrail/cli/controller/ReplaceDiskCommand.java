@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.controller;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.IdOption;
 import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.QuantityConverters;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Units;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
@@ -14,8 +14,8 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.LostDisk;
+import io.taffrail.client.control.AdminReply;
 import io.taffrail.client.control.RemoteAdmin;
-import io.taffrail.client.control.Reply;
 import io.taffrail.model.LogError;
 import java.io.IOException;
 import java.time.Duration;
@@ -44,7 +44,7 @@ public final class ReplaceDiskCommand implements Callable<Integer> {
     private static final Duration LOOK_EVERY = Duration.ofMillis(500);
 
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
     @Mixin private OutputOption output;
 
@@ -54,14 +54,14 @@ public final class ReplaceDiskCommand implements Callable<Integer> {
     @Option(
             names = "--wait",
             paramLabel = "SECONDS",
-            converter = Units.Seconds.class,
+            converter = QuantityConverters.Seconds.class,
             defaultValue = "60",
             description =
                     "Wait up to SECONDS for a controller to start on its new disk. Default:"
                             + " ${DEFAULT-VALUE}.")
     private int waitSeconds;
 
-    public ReplaceDiskCommand(Streams streams, Connection connection) {
+    public ReplaceDiskCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -70,7 +70,7 @@ public final class ReplaceDiskCommand implements Callable<Integer> {
     public Integer call() throws IOException, InterruptedException {
         try (TaffrailClient client = connection.open()) {
             Admin admin = client.admin();
-            LostVote vote = new LostVote(admin, nodeId);
+            ControllerDiskReplacement vote = new ControllerDiskReplacement(admin, nodeId);
             Optional<BrokerSummary> broker = broker(admin);
             boolean fenced = broker.filter(ReplaceDiskCommand::isFenced).isPresent();
             check(vote, broker.isPresent(), fenced);
@@ -103,7 +103,7 @@ public final class ReplaceDiskCommand implements Callable<Integer> {
         return broker.state() == BrokerSummary.State.FENCED;
     }
 
-    private void check(LostVote vote, boolean brokerKnown, boolean fenced)
+    private void check(ControllerDiskReplacement vote, boolean brokerKnown, boolean fenced)
             throws CommandFailedException {
         if (!vote.exists() && !brokerKnown) {
             throw new CommandFailedException(
@@ -118,7 +118,8 @@ public final class ReplaceDiskCommand implements Callable<Integer> {
         }
     }
 
-    private void moveVote(LostVote vote) throws CommandFailedException, InterruptedException {
+    private void moveVote(ControllerDiskReplacement vote)
+            throws CommandFailedException, InterruptedException {
         Optional<String> obstacle = vote.move();
         if (obstacle.isPresent()) {
             streams.err()
@@ -141,7 +142,7 @@ public final class ReplaceDiskCommand implements Callable<Integer> {
         streams.err().println("controller " + nodeId + ": its current disk has the vote");
     }
 
-    private void replaceBroker(Admin admin, LostVote vote) throws IOException {
+    private void replaceBroker(Admin admin, ControllerDiskReplacement vote) throws IOException {
         try {
             tell(TaffrailClient.await(RemoteAdmin.of(admin).departures().replaceDisk(nodeId)));
         } catch (TaffrailException e) {
@@ -152,7 +153,7 @@ public final class ReplaceDiskCommand implements Callable<Integer> {
         }
     }
 
-    private void tell(Reply<LostDisk> reply) throws IOException {
+    private void tell(AdminReply<LostDisk> reply) throws IOException {
         LostDisk lost = reply.value();
         if (output.json()) {
             ProtoJson.print(streams.out(), reply);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.controller;
 
-import io.taffrail.cli.Connection;
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.IdOption;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.ActiveController;
-import io.taffrail.client.control.Reply;
+import io.taffrail.client.control.AdminReply;
 import java.io.IOException;
 import java.util.OptionalInt;
 import java.util.concurrent.Callable;
@@ -20,7 +20,7 @@ import picocli.CommandLine.Parameters;
 @Command(name = "transfer-controller", description = "Make another controller the active one.")
 public final class TransferControllerCommand implements Callable<Integer> {
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
     @Mixin private OutputOption output;
 
@@ -33,7 +33,7 @@ public final class TransferControllerCommand implements Callable<Integer> {
                             + " others.")
     private Integer nodeId;
 
-    public TransferControllerCommand(Streams streams, Connection connection) {
+    public TransferControllerCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -41,7 +41,7 @@ public final class TransferControllerCommand implements Callable<Integer> {
     @Override
     public Integer call() throws IOException {
         OptionalInt target = nodeId == null ? OptionalInt.empty() : OptionalInt.of(nodeId);
-        Reply<ActiveController> reply =
+        AdminReply<ActiveController> reply =
                 connection.ask(admin -> admin.controllers().transferLeadership(target));
         ActiveController active = reply.value();
         if (output.json()) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.group;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandGroup;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
 import picocli.CommandLine.Command;
 
@@ -11,12 +11,12 @@ import picocli.CommandLine.Command;
 public final class GroupCommand {
     private GroupCommand() {}
 
-    public static CommandGroup group(Streams streams, Connection connection) {
+    public static CommandGroup group(Streams streams, CliClientFactory connection) {
         return CommandGroup.of(
                 new GroupCommand(),
-                new ListCommand(streams, connection),
-                new DescribeCommand(streams, connection),
-                new ResetCommand(streams, connection),
-                new DeleteCommand(streams, connection));
+                new GroupListCommand(streams, connection),
+                new GroupDescribeCommand(streams, connection),
+                new GroupResetCommand(streams, connection),
+                new GroupDeleteCommand(streams, connection));
     }
 }

@@ -2,7 +2,7 @@
 package io.taffrail.cli.group;
 
 import io.taffrail.cli.Plural;
-import io.taffrail.cli.Table;
+import io.taffrail.cli.TextTable;
 import io.taffrail.client.admin.GroupDescription;
 import io.taffrail.client.admin.GroupKind;
 import io.taffrail.client.admin.GroupMember;
@@ -34,7 +34,7 @@ final class GroupTables {
      * Returns a table with a row for each item. Its last column shows the holder of a lease, if any
      * of the groups is leased.
      */
-    static <T> Table list(
+    static <T> TextTable list(
             List<T> items,
             Function<T, GroupSummary> group,
             List<String> moreHeadings,
@@ -45,7 +45,7 @@ final class GroupTables {
         if (anyLeased) {
             headings.add("LEASED TO");
         }
-        Table table = new Table(headings.toArray(String[]::new));
+        TextTable table = new TextTable(headings.toArray(String[]::new));
         for (T item : items) {
             GroupSummary summary = group.apply(item);
             List<Object> cells =
@@ -89,7 +89,7 @@ final class GroupTables {
                             .getBytes(StandardCharsets.UTF_8));
         }
         if (!described.members().isEmpty()) {
-            Table members = new Table("MEMBER", "CLIENT", "ADDRESS", "CONNECTED");
+            TextTable members = new TextTable("MEMBER", "CLIENT", "ADDRESS", "CONNECTED");
             for (GroupMember member : described.members()) {
                 members.row(
                         member.memberId(),
@@ -100,7 +100,8 @@ final class GroupTables {
             members.writeTo(out);
             out.write('\n');
         }
-        Table partitions = new Table("TOPIC", "PARTITION", "OFFSET", "LAG", "LAG TIME", "OWNER");
+        TextTable partitions =
+                new TextTable("TOPIC", "PARTITION", "OFFSET", "LAG", "LAG TIME", "OWNER");
         for (GroupProgress partition : described.partitions()) {
             partitions.row(
                     partition.partition().topic(),
@@ -118,6 +119,6 @@ final class GroupTables {
     }
 
     private static String time(Optional<Duration> lag) {
-        return lag.map(Table::time).orElse(NO_ANSWER);
+        return lag.map(TextTable::time).orElse(NO_ANSWER);
     }
 }

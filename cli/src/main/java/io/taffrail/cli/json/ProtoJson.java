@@ -11,7 +11,7 @@ import com.google.protobuf.Message;
 import com.google.protobuf.util.JsonFormat;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.control.Reply;
+import io.taffrail.client.control.AdminReply;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Collection;
@@ -21,7 +21,9 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.Function;
 
-/** Printer of the messages in {@link Reply}s, with protobuf's {@link JsonFormat}. Thread-safe. */
+/**
+ * Printer of the messages in {@link AdminReply}s, with protobuf's {@link JsonFormat}. Thread-safe.
+ */
 public final class ProtoJson {
     private static final JsonFactory JSON = new JsonFactory();
     private static final String STATUS = "google.rpc.Status";
@@ -40,12 +42,12 @@ public final class ProtoJson {
     private ProtoJson() {}
 
     /** Prints a message as one line. */
-    public static void print(OutputStream out, Reply<?> reply) throws IOException {
+    public static void print(OutputStream out, AdminReply<?> reply) throws IOException {
         JsonLines.print(out, json -> fields(json, reply));
     }
 
     /** Prints each message as one line. */
-    public static <T> void print(OutputStream out, List<Reply<T>> replies) throws IOException {
+    public static <T> void print(OutputStream out, List<AdminReply<T>> replies) throws IOException {
         print(out, replies, value -> Optional.empty());
     }
 
@@ -55,11 +57,11 @@ public final class ProtoJson {
      */
     public static <T> void print(
             OutputStream out,
-            Collection<Reply<T>> replies,
+            Collection<AdminReply<T>> replies,
             Function<T, Optional<TaffrailException>> error)
             throws IOException {
         try (JsonLines lines = new JsonLines(out)) {
-            for (Reply<T> reply : replies) {
+            for (AdminReply<T> reply : replies) {
                 lines.line(json -> {
                     fields(json, reply);
                     error(json, error.apply(reply.value()));
@@ -69,29 +71,29 @@ public final class ProtoJson {
     }
 
     /** Prints a message as one line, without the fields that have these names in JSON. */
-    public static void printWithout(OutputStream out, Reply<?> reply, Set<String> names)
+    public static void printWithout(OutputStream out, AdminReply<?> reply, Set<String> names)
             throws IOException {
         JsonLines.print(out, json -> write(json, reply.message(), names));
     }
 
     /** Writes the fields of a message into the object that is open. */
-    public static void fields(JsonGenerator json, Reply<?> reply) throws IOException {
+    public static void fields(JsonGenerator json, AdminReply<?> reply) throws IOException {
         write(json, reply.message());
     }
 
     /** Writes the fields of the message in the field with this name in the .proto file. */
-    public static void fieldsOf(JsonGenerator json, Reply<?> reply, String name)
+    public static void fieldsOf(JsonGenerator json, AdminReply<?> reply, String name)
             throws IOException {
         write(json, (Message) reply.message().getField(field(reply, name)));
     }
 
     /** Writes the fields of one message in a repeated field. */
-    public static void fieldsOf(JsonGenerator json, Reply<?> reply, String name, int index)
+    public static void fieldsOf(JsonGenerator json, AdminReply<?> reply, String name, int index)
             throws IOException {
         write(json, (Message) reply.message().getRepeatedField(field(reply, name), index));
     }
 
-    private static FieldDescriptor field(Reply<?> reply, String name) {
+    private static FieldDescriptor field(AdminReply<?> reply, String name) {
         return reply.message().getDescriptorForType().findFieldByName(name);
     }
 

@@ -2,18 +2,18 @@
 package io.taffrail.cli.kafka;
 
 import io.taffrail.broker.node.KafkaPort;
+import io.taffrail.kafka.EmbeddedGatewaySettings;
 import io.taffrail.kafka.KafkaGateway;
-import io.taffrail.kafka.NodeSettings;
 import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 
 /** Gateway that serves {@code kafka.listen}. */
 public record GatewayInNode(KafkaGateway gateway) implements KafkaPort {
-    public static KafkaPort start(KafkaPort.Site site) throws IOException {
+    public static KafkaPort start(KafkaPort.PortSettings site) throws IOException {
         return new GatewayInNode(
                 KafkaGateway.start(
-                        new NodeSettings(
+                        new EmbeddedGatewaySettings(
                                 site.brokerId(),
                                 site.localApi(),
                                 site.listeners(),

@@ -4,8 +4,8 @@ package io.taffrail.cli.kafka;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.taffrail.broker.node.MetricsPort;
 import io.taffrail.cli.AddressOption;
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.node.AtExit;
 import io.taffrail.client.ClientSettings;
@@ -40,7 +40,7 @@ public final class KafkaGatewayCommand implements Callable<Integer> {
     public static final int PORT = 9092;
 
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
     @Spec private CommandSpec spec;
 
@@ -97,7 +97,7 @@ public final class KafkaGatewayCommand implements Callable<Integer> {
             description = "Serve /metrics on this address, without TLS. Default: none.")
     private String metricsAddress;
 
-    public KafkaGatewayCommand(Streams streams, Connection connection) {
+    public KafkaGatewayCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -189,7 +189,7 @@ public final class KafkaGatewayCommand implements Callable<Integer> {
      */
     public static KafkaGateway startBeside(String bootstrap, Credentials credentials, int port)
             throws IOException {
-        List<HostPort> brokers = Connection.settings(bootstrap).bootstrap();
+        List<HostPort> brokers = CliClientFactory.settings(bootstrap).bootstrap();
         try {
             return KafkaGateway.start(
                     GatewaySettings.onLoopback(brokers, filesOf(credentials), port));

@@ -5,9 +5,9 @@ import io.taffrail.logstore.inspect.LogFiles;
 import io.taffrail.logstore.inspect.LogStep.Entry;
 import io.taffrail.logstore.inspect.LogTransactions;
 import io.taffrail.logstore.inspect.LogTransactions.Outcome;
-import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
+import io.taffrail.model.batch.TransactionMarkers;
 import java.io.IOException;
 import java.util.Optional;
 
@@ -31,7 +31,7 @@ final class CommittedBatches {
     /** Returns whether the records of an entry may be shown. Counts them otherwise. */
     boolean admit(Entry entry, long firstOffset) throws IOException {
         int records = RecordBatchLayout.recordCount(entry.buffer(), entry.at());
-        if (records == 0 || !Markers.isOfTransaction(entry.buffer(), entry.at())) {
+        if (records == 0 || !TransactionMarkers.isOfTransaction(entry.buffer(), entry.at())) {
             return true;
         }
         if (transactions == null) {

@@ -20,9 +20,9 @@ public final class LogCommand {
     public static CommandGroup group(Streams streams) {
         return CommandGroup.of(
                 new LogCommand(),
-                new AppendCommand(streams),
-                new CatCommand(streams),
-                new DumpCommand(streams),
-                new VerifyCommand(streams));
+                new LogAppendCommand(streams),
+                new LogCatCommand(streams),
+                new LogDumpCommand(streams),
+                new LogVerifyCommand(streams));
     }
 }

@@ -161,7 +161,7 @@ final class LogDirectory {
     private boolean isEmpty() throws IOException {
         List<Path> entries = files.list(path);
         return entries.stream()
-                .allMatch(file -> file.getFileName().toString().equals(DirectoryLock.FILE_NAME));
+                .allMatch(file -> file.getFileName().toString().equals(LogDirectoryLock.FILE_NAME));
     }
 
     private CommandFailedException unknownIdentity() {

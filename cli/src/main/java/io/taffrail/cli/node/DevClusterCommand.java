@@ -4,7 +4,7 @@ package io.taffrail.cli.node;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Plural;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Table;
+import io.taffrail.cli.TextTable;
 import io.taffrail.cli.console.ConsoleCommand;
 import io.taffrail.cli.kafka.KafkaGatewayCommand;
 import io.taffrail.client.Credentials;
@@ -25,7 +25,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail dev-cluster}: its options. {@link NodeKeeper} keeps the nodes running. */
+/**
+ * {@code taffrail dev-cluster}: its options. {@link DevClusterSupervisor} keeps the nodes running.
+ */
 @Command(
         name = "dev-cluster",
         description = {
@@ -122,7 +124,7 @@ public final class DevClusterCommand implements Callable<Integer> {
                                             usual ? KafkaGatewayCommand.PORT : 0)
                                     : null) {
                 showAddresses(cluster, console, Optional.ofNullable(gateway));
-                new NodeKeeper(cluster, streams.err()).run();
+                new DevClusterSupervisor(cluster, streams.err()).run();
             }
             return ExitCode.OK;
         } catch (IOException e) {
@@ -229,7 +231,7 @@ public final class DevClusterCommand implements Callable<Integer> {
     private void showAddresses(
             LocalCluster cluster, Console console, Optional<KafkaGateway> gateway)
             throws IOException {
-        Table table = new Table("NODE", "CLIENTS", "HTTP", "PROCESS", "LOG");
+        TextTable table = new TextTable("NODE", "CLIENTS", "HTTP", "PROCESS", "LOG");
         for (int node = 0; node < cluster.size(); node++) {
             table.row(
                     node,

@@ -33,7 +33,7 @@ final class DevSecurity {
         if (Files.exists(profiles())) {
             return;
         }
-        DevAuthority authority = DevAuthority.create(folder);
+        DevCertificateAuthority authority = DevCertificateAuthority.create(folder);
         authority.issueNode("node");
         authority.issueClient("admin");
         authority.issueClient("app");
@@ -53,6 +53,6 @@ final class DevSecurity {
     }
 
     Credentials administrator() {
-        return DevAuthority.credentials(folder, "admin");
+        return DevCertificateAuthority.credentials(folder, "admin");
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.node;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
 import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.BrokerSummary.State;
@@ -158,7 +158,7 @@ public final class LocalCluster {
 
     /** Waits until there is an active controller and all brokers are active. */
     public void awaitReady() throws IOException, InterruptedException {
-        try (TaffrailClient client = Connection.openTo(bootstrap(), credentials)) {
+        try (TaffrailClient client = CliClientFactory.openTo(bootstrap(), credentials)) {
             await(client, "the cluster is not ready", this::isReady);
         }
     }

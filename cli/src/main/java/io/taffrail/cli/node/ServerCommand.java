@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.node;
 
-import io.taffrail.broker.node.Server;
+import io.taffrail.broker.node.NodeRunner;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.kafka.GatewayInNode;
 import java.io.IOException;
@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
-/** {@code taffrail server}: its options. {@link Server} does the work. */
+/** {@code taffrail server}: its options. {@link NodeRunner} does the work. */
 @Command(
         name = "server",
         description = {
@@ -56,7 +56,7 @@ public final class ServerCommand implements Callable<Integer> {
         if (stopWithStdin) {
             endWithStdin(streams, ending);
         }
-        return Server.run(
+        return NodeRunner.run(
                 Optional.ofNullable(config), sets, System.getenv(), GatewayInNode::start, ending);
     }
 
@@ -74,6 +74,6 @@ public final class ServerCommand implements Callable<Integer> {
             streams.err()
                     .println("taffrail server: stopping, cannot read stdin: " + e.getMessage());
         }
-        ending.complete(Server.EXIT_OK);
+        ending.complete(NodeRunner.EXIT_OK);
     }
 }

@@ -2,7 +2,7 @@
 package io.taffrail.cli.node;
 
 import io.taffrail.broker.node.Node;
-import io.taffrail.broker.node.Server;
+import io.taffrail.broker.node.NodeRunner;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.kafka.GatewayInNode;
@@ -50,7 +50,7 @@ public final class TestNodeCommand implements Callable<Integer> {
         ServerCommand.endWithStdin(streams, ending);
         Path folder = Files.createTempDirectory("taffrail-test-node-");
         try {
-            return Server.runQuietly(
+            return NodeRunner.runQuietly(
                     settings(folder), GatewayInNode::start, ending, this::announce);
         } finally {
             delete(folder);
@@ -108,6 +108,6 @@ public final class TestNodeCommand implements Callable<Integer> {
 
     private void fail(String why) {
         streams.err().println("taffrail test-node: " + why);
-        ending.complete(Server.EXIT_FAILED);
+        ending.complete(NodeRunner.EXIT_FAILED);
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.queue;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandGroup;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
 import picocli.CommandLine.Command;
 
@@ -11,22 +11,22 @@ import picocli.CommandLine.Command;
 public final class QueueCommand {
     private QueueCommand() {}
 
-    public static CommandGroup group(Streams streams, Connection connection) {
+    public static CommandGroup group(Streams streams, CliClientFactory connection) {
         return CommandGroup.of(
                 new QueueCommand(),
-                new CreateCommand(streams, connection),
-                new ListCommand(streams, connection),
-                new DescribeCommand(streams, connection),
-                new AlterCommand(streams, connection),
-                new ControlCommand.Pause(streams, connection),
-                new ControlCommand.Resume(streams, connection),
-                new ControlCommand.Limit(streams, connection),
-                new TasksCommand(streams, connection),
-                new JobCommand.Cancel(streams, connection),
-                new JobCommand.Retry(streams, connection),
-                new JobCommand.Discard(streams, connection),
-                new RedriveCommand(streams, connection),
-                new ResetCommand(streams, connection),
-                new DeleteCommand(streams, connection));
+                new QueueCreateCommand(streams, connection),
+                new QueueListCommand(streams, connection),
+                new QueueDescribeCommand(streams, connection),
+                new QueueAlterCommand(streams, connection),
+                new QueueControlCommand.Pause(streams, connection),
+                new QueueControlCommand.Resume(streams, connection),
+                new QueueControlCommand.Limit(streams, connection),
+                new QueueTasksCommand(streams, connection),
+                new QueueJobCommand.Cancel(streams, connection),
+                new QueueJobCommand.Retry(streams, connection),
+                new QueueJobCommand.Discard(streams, connection),
+                new QueueRedriveCommand(streams, connection),
+                new QueueResetCommand(streams, connection),
+                new QueueDeleteCommand(streams, connection));
     }
 }

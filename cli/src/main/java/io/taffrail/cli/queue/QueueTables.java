@@ -3,13 +3,13 @@ package io.taffrail.cli.queue;
 
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Table;
+import io.taffrail.cli.TextTable;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.QueueDescription;
 import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.client.admin.TaskState;
+import io.taffrail.client.control.AdminReply;
 import io.taffrail.client.control.QueueCalls;
-import io.taffrail.client.control.Reply;
 import io.taffrail.console.values.QueueRate;
 import io.taffrail.console.values.QueueSetting;
 import java.io.IOException;
@@ -25,9 +25,9 @@ final class QueueTables {
 
     private QueueTables() {}
 
-    static Table list(List<QueueDescription> queues) {
-        Table table =
-                new Table(
+    static TextTable list(List<QueueDescription> queues) {
+        TextTable table =
+                new TextTable(
                         "QUEUE",
                         "TOPIC",
                         "STATE",
@@ -57,8 +57,8 @@ final class QueueTables {
                     queue.held(),
                     cell(queue.deadLetters(), queue.deadLettersExact()),
                     queue.expiredTotal(),
-                    queue.oldestAge().map(Table::time).orElse(UNKNOWN),
-                    queue.oldestDueAge().map(Table::time).orElse(UNKNOWN),
+                    queue.oldestAge().map(TextTable::time).orElse(UNKNOWN),
+                    queue.oldestDueAge().map(TextTable::time).orElse(UNKNOWN),
                     unlessZero(queue.dying()),
                     unlessZero(queue.deadLettersExpiredTotal()),
                     unlessZero(queue.cancelledTotal()),
@@ -72,8 +72,8 @@ final class QueueTables {
         out.write('\n');
         settings(queue.settings()).writeTo(out);
         out.write('\n');
-        Table partitions =
-                new Table(
+        TextTable partitions =
+                new TextTable(
                         "TOPIC", "PARTITION", "FINISHED BELOW", "NEXT OFFSET", "END", "OPEN TASKS");
         queue.partitions()
                 .forEach(each ->
@@ -87,7 +87,7 @@ final class QueueTables {
         partitions.writeTo(out);
         if (!queue.firstWorkers().isEmpty()) {
             out.write('\n');
-            Table workers = new Table("WORKER", "HELD", "MAX TASKS", "LOST");
+            TextTable workers = new TextTable("WORKER", "HELD", "MAX TASKS", "LOST");
             workers.omitIfEmpty("LOST");
             queue.firstWorkers()
                     .forEach(each ->
@@ -110,7 +110,7 @@ final class QueueTables {
         return state.name().toLowerCase(Locale.ROOT).replace('_', ' ');
     }
 
-    static void write(Reply<QueueCalls.Stored> stored, OutputOption output, Streams streams)
+    static void write(AdminReply<QueueCalls.Stored> stored, OutputOption output, Streams streams)
             throws IOException {
         if (output.json()) {
             ProtoJson.print(streams.out(), stored);
@@ -119,8 +119,8 @@ final class QueueTables {
         }
     }
 
-    private static Table settings(QueueSettings settings) {
-        Table table = new Table("SETTING", "VALUE");
+    private static TextTable settings(QueueSettings settings) {
+        TextTable table = new TextTable("SETTING", "VALUE");
         table.row("topic", settings.topic());
         table.row("deadTopic", settings.deadTopic());
         table.row("ordered", settings.ordered());
@@ -134,6 +134,6 @@ final class QueueTables {
     }
 
     static Object cell(OptionalLong figure, boolean isExact) {
-        return figure.isPresent() ? Table.count(figure.getAsLong(), isExact) : UNKNOWN;
+        return figure.isPresent() ? TextTable.count(figure.getAsLong(), isExact) : UNKNOWN;
     }
 }

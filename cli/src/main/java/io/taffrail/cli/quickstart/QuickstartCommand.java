@@ -4,8 +4,8 @@ package io.taffrail.cli.quickstart;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Streams;
 import io.taffrail.cli.console.ConsoleCommand;
+import io.taffrail.cli.node.DevClusterSupervisor;
 import io.taffrail.cli.node.LocalCluster;
-import io.taffrail.cli.node.NodeKeeper;
 import io.taffrail.cli.records.InputFile;
 import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailException;
@@ -24,7 +24,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail quickstart}: its options and how it ends. {@link Tour} does the work. */
+/**
+ * {@code taffrail quickstart}: its options and how it ends. {@link QuickstartTour} does the work.
+ */
 @Command(
         name = "quickstart",
         description = {
@@ -73,7 +75,8 @@ public final class QuickstartCommand implements Callable<Integer> {
         requireReadable(chosen);
         try (TemporaryCluster cluster = TemporaryCluster.create(mainClass, NODES)) {
             try {
-                Tour tour = new Tour(new Narration(streams), cluster, chosen);
+                QuickstartTour tour =
+                        new QuickstartTour(new QuickstartPrinter(streams), cluster, chosen);
                 LocalCluster nodes = tour.run();
                 if (noWait) {
                     tour.sayHowToStay();
@@ -81,7 +84,7 @@ public final class QuickstartCommand implements Callable<Integer> {
                     try (Console console =
                             ConsoleCommand.startBeside(nodes.bootstrap(), Credentials.NONE, 0)) {
                         tour.sayWhatNext(console.url());
-                        new NodeKeeper(nodes, streams.err()).run();
+                        new DevClusterSupervisor(nodes, streams.err()).run();
                     }
                 }
                 return ExitCode.OK;

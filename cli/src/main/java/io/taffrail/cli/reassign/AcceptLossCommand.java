@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.reassign;
 
-import io.taffrail.cli.Connection;
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Table;
+import io.taffrail.cli.TextTable;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
@@ -12,9 +12,9 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.control.AcceptedLosses;
 import io.taffrail.client.control.AcceptedLosses.Range;
 import io.taffrail.client.control.AcceptedLosses.Result;
+import io.taffrail.client.control.AdminReply;
 import io.taffrail.client.control.ReassignmentCalls;
 import io.taffrail.client.control.RemoteAdmin;
-import io.taffrail.client.control.Reply;
 import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.util.List;
@@ -39,7 +39,7 @@ import picocli.CommandLine.Spec;
         })
 public final class AcceptLossCommand implements Callable<Integer> {
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
     @Spec private CommandSpec spec;
     @Mixin private OutputOption output;
@@ -51,7 +51,7 @@ public final class AcceptLossCommand implements Callable<Integer> {
     @Option(names = "--dry-run", description = "List the losses, and change nothing.")
     private boolean dryRun;
 
-    public AcceptLossCommand(Streams streams, Connection connection) {
+    public AcceptLossCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -87,8 +87,8 @@ public final class AcceptLossCommand implements Callable<Integer> {
     }
 
     /** Prints results. Returns whether all have succeeded. */
-    private boolean show(List<Reply<Result>> replies) throws IOException {
-        List<Result> results = Reply.values(replies);
+    private boolean show(List<AdminReply<Result>> replies) throws IOException {
+        List<Result> results = AdminReply.values(replies);
         if (output.json()) {
             ProtoJson.print(streams.out(), replies, Result::error);
         } else if (!results.isEmpty()) {
@@ -106,8 +106,8 @@ public final class AcceptLossCommand implements Callable<Integer> {
         return errors.isEmpty();
     }
 
-    private static Table table(List<Result> results) {
-        Table table = new Table("PARTITION", "CAUSE", "LEADER", "OFFSETS", "KEPT IN");
+    private static TextTable table(List<Result> results) {
+        TextTable table = new TextTable("PARTITION", "CAUSE", "LEADER", "OFFSETS", "KEPT IN");
         for (Result result : results) {
             Object leader = result.leaderId().isPresent() ? result.leaderId().getAsInt() : "";
             if (result.ranges().isEmpty()) {

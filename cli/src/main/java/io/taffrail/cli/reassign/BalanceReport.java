@@ -2,21 +2,21 @@
 package io.taffrail.cli.reassign;
 
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Table;
+import io.taffrail.cli.TextTable;
 import io.taffrail.cli.json.ProtoJson;
 import io.taffrail.client.admin.PartitionReassignment;
 import io.taffrail.client.admin.ReassignmentPlan;
-import io.taffrail.client.control.Reply;
+import io.taffrail.client.control.AdminReply;
 import java.io.IOException;
 import java.util.Set;
 
 /** Display of a plan that would balance the cluster. */
-record BalanceReport(Reply<ReassignmentPlan> reply, Streams streams) {
+record BalanceReport(AdminReply<ReassignmentPlan> reply, Streams streams) {
     void showAsText() throws IOException {
         if (!plan().reassignments().isEmpty()) {
-            Table table = new Table("PARTITION", "TO");
+            TextTable table = new TextTable("PARTITION", "TO");
             for (PartitionReassignment each : plan().reassignments()) {
-                table.row(each.partition(), Moves.ids(each.target().orElseThrow()));
+                table.row(each.partition(), ReassignmentRunner.ids(each.target().orElseThrow()));
             }
             table.writeTo(streams.out());
             streams.out().write('\n');
@@ -52,8 +52,8 @@ record BalanceReport(Reply<ReassignmentPlan> reply, Streams streams) {
         return reply.value();
     }
 
-    private Table brokers() {
-        Table table = new Table("BROKER", "BYTES BEFORE", "BYTES AFTER", "TO COPY");
+    private TextTable brokers() {
+        TextTable table = new TextTable("BROKER", "BYTES BEFORE", "BYTES AFTER", "TO COPY");
         for (ReassignmentPlan.BrokerBytes broker : plan().brokers()) {
             table.row(
                     broker.brokerId(),

@@ -93,6 +93,6 @@ public final class ReplicationFactorChange {
      * waiting.
      */
     public void watch() throws CommandFailedException, InterruptedException {
-        new MoveWatch(admin, streams).run(topic, partition -> true);
+        new ReassignmentWait(admin, streams).run(topic, partition -> true);
     }
 }

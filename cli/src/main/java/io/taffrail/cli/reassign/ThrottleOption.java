@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.reassign;
 
-import io.taffrail.cli.Units;
+import io.taffrail.cli.QuantityConverters;
 import java.util.OptionalLong;
 import picocli.CommandLine.Option;
 
@@ -10,7 +10,7 @@ public final class ThrottleOption {
     @Option(
             names = "--throttle",
             paramLabel = "BYTES",
-            converter = Units.ByteRate.class,
+            converter = QuantityConverters.ByteRate.class,
             description =
                     "Limit the bytes per second that each broker receives for reassignments, such"
                             + " as 50M. k, M and G are 10^3, 10^6 and 10^9. 0 removes the limit. It"

@@ -3,8 +3,8 @@ package io.taffrail.cli.records;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.taffrail.cli.Connection;
-import io.taffrail.cli.Interruption;
+import io.taffrail.cli.CliClientFactory;
+import io.taffrail.cli.CtrlCSignal;
 import io.taffrail.cli.OptionalAnswer;
 import io.taffrail.cli.PointInTime;
 import io.taffrail.cli.Streams;
@@ -18,9 +18,9 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.console.values.Decoder;
-import io.taffrail.console.values.Form;
 import io.taffrail.console.values.MessageType;
+import io.taffrail.console.values.PayloadDecoder;
+import io.taffrail.console.values.PayloadFormat;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -65,7 +65,7 @@ public final class ConsumeCommand implements Callable<Integer> {
     private static final int MOST_RECORDS_AT_ONCE = 10_000;
 
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
     @Spec private CommandSpec spec;
 
@@ -169,13 +169,13 @@ public final class ConsumeCommand implements Callable<Integer> {
             paramLabel = "FORM",
             description =
                     "Show each value on one line as: fields (protobuf by field numbers), text, integer, hex, or auto (whichever fits). Default: byte for byte.")
-    private Form valueForm;
+    private PayloadFormat valueForm;
 
     @Option(
             names = "--key-form",
             paramLabel = "FORM",
             description = "Show each key in one of the forms of --value-form.")
-    private Form keyForm;
+    private PayloadFormat keyForm;
 
     @Option(
             names = "--text-headers",
@@ -183,7 +183,7 @@ public final class ConsumeCommand implements Callable<Integer> {
                     "In the format json, also show the value of each header as text, in its field valueJson. Use it to read the errors of dead letters. --value-form text and auto include this.")
     private boolean textHeaders;
 
-    public ConsumeCommand(Streams streams, Connection connection) {
+    public ConsumeCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -204,7 +204,7 @@ public final class ConsumeCommand implements Callable<Integer> {
                             client.newConsumer(
                                     ConsumerSettings.defaults()
                                             .withMaxPollRecords(MOST_RECORDS_AT_ONCE));
-                    Interruption interruption = Interruption.listen(streams, consumer::wakeup)) {
+                    CtrlCSignal interruption = CtrlCSignal.listen(streams, consumer::wakeup)) {
                 Map<PartitionRef, Long> ends = ends(client, partitions);
                 if (partition == null && !hasEnd()) {
                     topics.forEach(topic -> consumer.assignAll(topic, start()));
@@ -232,12 +232,12 @@ public final class ConsumeCommand implements Callable<Integer> {
                                     .formatted(from != null ? "--from" : "--tail"));
         }
         Predicate<GroupConsumer> atEnd =
-                untilEnd ? GroupEnd.ofAll(client.admin(), group, ends) : member -> false;
+                untilEnd ? GroupUntilEndCheck.ofAll(client.admin(), group, ends) : member -> false;
         GroupConsumerSettings settings =
                 GroupConsumerSettings.defaults().withAutoCommit(false).withStart(start());
         GroupConsumer consumer = client.newGroupConsumer(group, topics, settings);
         // The member must leave first: after a signal, closing the interruption ends the process.
-        try (Interruption interruption = Interruption.listen(streams, consumer::wakeup);
+        try (CtrlCSignal interruption = CtrlCSignal.listen(streams, consumer::wakeup);
                 consumer) {
             WaitNotice notice = startNotice(ends, consumer::highWatermark, consumer::lastFailure);
             try (notice) {
@@ -340,19 +340,20 @@ public final class ConsumeCommand implements Callable<Integer> {
         return from == null ? StartFrom.earliest() : from;
     }
 
-    private Optional<Decoder> decoder(String part, Form form, Optional<MessageType> type) {
+    private Optional<PayloadDecoder> decoder(
+            String part, PayloadFormat form, Optional<MessageType> type) {
         if (form != null && type.isPresent()) {
             throw wrong("--%1$s-form and --%1$s-type cannot be used together".formatted(part));
         }
-        return type.map(known -> Form.AUTO)
+        return type.map(known -> PayloadFormat.AUTO)
                 .or(() -> Optional.ofNullable(form))
-                .map(chosen -> new Decoder(chosen, type));
+                .map(chosen -> new PayloadDecoder(chosen, type));
     }
 
     private RecordFormat recordFormat() throws IOException {
         RecordTypes known = types.read();
-        ShownPart.Both parts =
-                ShownPart.Both.of(
+        KeyOrValueFormatter.Both parts =
+                KeyOrValueFormatter.Both.of(
                         decoder("key", keyForm, known.key()),
                         decoder("value", valueForm, known.value()),
                         streams.err()::println);
@@ -361,7 +362,9 @@ public final class ConsumeCommand implements Callable<Integer> {
                     format,
                     keySeparator.getBytes(UTF_8),
                     parts,
-                    textHeaders || valueForm == Form.TEXT || valueForm == Form.AUTO);
+                    textHeaders
+                            || valueForm == PayloadFormat.TEXT
+                            || valueForm == PayloadFormat.AUTO);
         } catch (IllegalArgumentException e) {
             throw wrong("--format: " + e.getMessage());
         }

@@ -15,11 +15,11 @@ final class FormatNames implements Iterable<String> {
 
     /** Returns the format for a name or a template. */
     static RecordFormat formatOf(
-            String text, byte[] keySeparator, ShownPart.Both parts, boolean textHeaders) {
+            String text, byte[] keySeparator, KeyOrValueFormatter.Both parts, boolean textHeaders) {
         return switch (text) {
             case "value" -> RecordTemplate.parse("{value}", parts);
             case "key-value" -> keyValue(keySeparator, parts);
-            case "json" -> new JsonFormat(parts, textHeaders);
+            case "json" -> new JsonRecordFormat(parts, textHeaders);
             case "base64" -> RecordTemplate.parse("{value:base64}", parts);
             default -> {
                 if (text.matches("beginning|start|earliest|end|latest|-?[0-9]+|s?@[^{]*")) {
@@ -42,7 +42,7 @@ final class FormatNames implements Iterable<String> {
      * Returns the format that writes the key, {@code separator} and the value. Without a key, only
      * the value.
      */
-    private static RecordFormat keyValue(byte[] separator, ShownPart.Both parts) {
+    private static RecordFormat keyValue(byte[] separator, KeyOrValueFormatter.Both parts) {
         return out ->
                 record -> {
                     if (record.key() != null) {

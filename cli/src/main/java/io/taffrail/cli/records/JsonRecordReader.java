@@ -27,8 +27,8 @@ import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
- * Reader of a record as {@link JsonFormat} and {@code log cat} write it. Refuses unknown fields,
- * because a misspelt {@code value} would otherwise store a tombstone.
+ * Reader of a record as {@link JsonRecordFormat} and {@code log cat} write it. Refuses unknown
+ * fields, because a misspelt {@code value} would otherwise store a tombstone.
  */
 final class JsonRecordReader {
     static final JsonFactory JSON =
@@ -98,8 +98,8 @@ final class JsonRecordReader {
     private ProducerRecord record(JsonParser json) throws IOException {
         doubts.clear();
         guesses.clear();
-        JsonPart key = new JsonPart("key", types.key());
-        JsonPart value = new JsonPart("value", types.value());
+        JsonKeyOrValue key = new JsonKeyOrValue("key", types.key());
+        JsonKeyOrValue value = new JsonKeyOrValue("value", types.value());
         List<RecordHeader> headers = List.of();
         OptionalLong timestampMs = OptionalLong.empty();
         Set<String> seen = new HashSet<>();

@@ -36,7 +36,7 @@ public final class LineProducer {
 
     private final RecordMaker maker;
     private final int maxMessageBytes;
-    private final Answers answers;
+    private final ProduceResultTracker answers;
     private final ProgressLine progress;
     private long sentBytes;
     private boolean beginsDocument;
@@ -54,7 +54,7 @@ public final class LineProducer {
     LineProducer(Streams streams, Producer producer, RecordMaker maker, int maxMessageBytes) {
         this.maxMessageBytes = maxMessageBytes;
         this.maker = maker;
-        this.answers = new Answers(producer);
+        this.answers = new ProduceResultTracker(producer);
         this.progress = new ProgressLine(streams);
     }
 
@@ -112,7 +112,7 @@ public final class LineProducer {
             sendText(whole);
         }
         finish();
-        Optional<Answers.Failure> failure = answers.firstFailure();
+        Optional<ProduceResultTracker.Failure> failure = answers.firstFailure();
         if (failure.isPresent()) {
             throw new CommandFailedException(
                     "the record is not %s: %s"
@@ -167,7 +167,7 @@ public final class LineProducer {
     }
 
     private void requireAllStored(String what) throws CommandFailedException {
-        Optional<Answers.Failure> failure = answers.firstFailure();
+        Optional<ProduceResultTracker.Failure> failure = answers.firstFailure();
         if (failure.isPresent()) {
             throw new CommandFailedException(
                     "%s %d is not %s: %s%s"

@@ -3,12 +3,12 @@ package io.taffrail.cli.records;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandFailedException;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.QuantityConverters;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Units;
 import io.taffrail.cli.topic.TopicName;
 import io.taffrail.client.ClientSettings;
 import io.taffrail.client.Producer;
@@ -53,7 +53,7 @@ import picocli.CommandLine.Spec;
         })
 public final class ProduceCommand implements Callable<Integer> {
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
     @Spec private CommandSpec spec;
 
@@ -132,7 +132,7 @@ public final class ProduceCommand implements Callable<Integer> {
     @Option(
             names = "--deliver-after",
             paramLabel = "TIME",
-            converter = Units.Age.class,
+            converter = QuantityConverters.Age.class,
             description =
                     "Schedule each record as a job that work queues deliver after this time, such as 90m or 14d. For a single record, the summary names its job.")
     private Duration deliverAfter;
@@ -170,14 +170,14 @@ public final class ProduceCommand implements Callable<Integer> {
     @Option(
             names = "--timeout",
             paramLabel = "SECONDS",
-            converter = Units.Seconds.class,
+            converter = QuantityConverters.Seconds.class,
             defaultValue = "120",
             description =
                     "Stop with an error if a record cannot be stored within SECONDS. Default:"
                             + " ${DEFAULT-VALUE}.")
     private int timeoutSeconds;
 
-    public ProduceCommand(Streams streams, Connection connection) {
+    public ProduceCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }

@@ -18,6 +18,6 @@ public interface RecordFormat {
 
     /** Returns the format that writes the value and a newline. A tombstone is an empty line. */
     static RecordFormat value() {
-        return RecordTemplate.parse("{value}", ShownPart.Both.RAW);
+        return RecordTemplate.parse("{value}", KeyOrValueFormatter.Both.RAW);
     }
 }

@@ -88,7 +88,7 @@ final class RecordTemplate implements RecordFormat {
      *
      * @throws IllegalArgumentException with a message that says what is wrong
      */
-    static RecordTemplate parse(String template, ShownPart.Both shown) {
+    static RecordTemplate parse(String template, KeyOrValueFormatter.Both shown) {
         List<Function<ConsumerRecord, byte[]>> parts = new ArrayList<>();
         StringBuilder literal = new StringBuilder();
         int at = 0;
@@ -125,7 +125,7 @@ final class RecordTemplate implements RecordFormat {
     }
 
     private static Function<ConsumerRecord, byte[]> field(
-            String template, int at, int end, ShownPart.Both shown) {
+            String template, int at, int end, KeyOrValueFormatter.Both shown) {
         if (end < 0) {
             throw new IllegalArgumentException(
                     "there is a '{' without '}': write '{{' for a brace");

@@ -3,7 +3,7 @@ package io.taffrail.cli.records;
 
 import io.taffrail.cli.records.JsonRecordReader.InvalidRecordException;
 import io.taffrail.console.values.MessageType;
-import io.taffrail.console.values.MisfitException;
+import io.taffrail.console.values.PayloadFormatException;
 import java.util.Optional;
 
 /** Message types of the keys and values of a topic. */
@@ -15,7 +15,7 @@ record RecordTypes(Optional<MessageType> key, Optional<MessageType> value) {
             throws InvalidRecordException {
         try {
             return type.isEmpty() || json == null ? json : type.get().fromJson(json);
-        } catch (MisfitException e) {
+        } catch (PayloadFormatException e) {
             throw new InvalidRecordException("the " + part + " is " + e.getMessage());
         }
     }

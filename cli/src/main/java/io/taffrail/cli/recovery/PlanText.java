@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.recovery;
 
-import io.taffrail.cli.Table;
+import io.taffrail.cli.TextTable;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.recovery.RecoveryRequest;
 import io.taffrail.model.recovery.RecoveryReview;
-import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.recovery.SurvivingNodeReport;
 import java.time.Instant;
 import java.time.temporal.ChronoUnit;
 import java.util.ArrayList;
@@ -16,9 +16,9 @@ import java.util.Optional;
 final class PlanText {
     private PlanText() {}
 
-    static Table nodes(List<Survivor> reports) {
-        Table table = new Table("NODE", "TERM", "INDEX", "LOGS", "CLUSTER", "DIRECTORY");
-        for (Survivor node : reports) {
+    static TextTable nodes(List<SurvivingNodeReport> reports) {
+        TextTable table = new TextTable("NODE", "TERM", "INDEX", "LOGS", "CLUSTER", "DIRECTORY");
+        for (SurvivingNodeReport node : reports) {
             Optional<MetadataVersion> version = node.controllerVersion();
             table.row(
                     node.nodeId(),
@@ -52,7 +52,7 @@ final class PlanText {
         review.formerRetention()
                 .forEach((topic, settings) -> lines.add("  " + topic + " had " + settings));
         if (!review.findings().isEmpty()) {
-            Table table = new Table("TOPIC", "PARTITIONS", "FINDING");
+            TextTable table = new TextTable("TOPIC", "PARTITIONS", "FINDING");
             review.findings()
                     .forEach(each ->
                             table.row(each.topic(), ranges(each.partitions()), meaning(each)));

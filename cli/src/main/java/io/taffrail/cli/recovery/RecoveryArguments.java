@@ -5,7 +5,7 @@ import io.taffrail.broker.node.NodeRecovery;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.Streams;
 import io.taffrail.model.recovery.RecoveryRequest;
-import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.recovery.SurvivingNodeReport;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ final class RecoveryArguments {
     }
 
     RecoveryRequest request() throws IOException {
-        List<Survivor> all = new ArrayList<>();
+        List<SurvivingNodeReport> all = new ArrayList<>();
         for (Path report : reports) {
             all.add(ReportFile.read(report));
         }

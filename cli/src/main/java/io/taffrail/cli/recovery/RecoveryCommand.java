@@ -19,8 +19,8 @@ public final class RecoveryCommand {
     public static CommandGroup group(Streams streams) {
         return CommandGroup.of(
                 new RecoveryCommand(),
-                new InspectCommand(streams),
-                new PlanCommand(streams),
-                new ApplyCommand(streams));
+                new RecoveryInspectCommand(streams),
+                new RecoveryPlanCommand(streams),
+                new RecoveryApplyCommand(streams));
     }
 }

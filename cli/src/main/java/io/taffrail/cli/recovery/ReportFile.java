@@ -12,7 +12,7 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.MetadataVersion;
-import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.recovery.SurvivingNodeReport;
 import io.taffrail.model.tier.TierMark;
 import java.io.IOException;
 import java.io.InputStream;
@@ -34,7 +34,7 @@ final class ReportFile {
 
     private ReportFile() {}
 
-    static void write(JsonGenerator json, Survivor report) throws IOException {
+    static void write(JsonGenerator json, SurvivingNodeReport report) throws IOException {
         json.writeStringField("clusterId", report.clusterId());
         json.writeNumberField("nodeId", report.nodeId());
         json.writeStringField("directoryId", report.directoryId().toString());
@@ -50,7 +50,7 @@ final class ReportFile {
         JsonLines.int64(json, "appliedTerm", report.appliedMetadata().term());
         JsonLines.int64(json, "appliedIndex", report.appliedMetadata().index());
         json.writeArrayFieldStart("logs");
-        for (Survivor.Log log : report.logs()) {
+        for (SurvivingNodeReport.Log log : report.logs()) {
             json.writeStartObject();
             json.writeStringField("topic", log.partition().topic());
             json.writeStringField("topicId", log.partition().topicId().toString());
@@ -74,7 +74,7 @@ final class ReportFile {
      *
      * @throws CommandFailedException if the file is not exactly one complete report
      */
-    static Survivor read(Path file) throws IOException {
+    static SurvivingNodeReport read(Path file) throws IOException {
         if (Files.isDirectory(file)) {
             throw notAReport(file, "it is a directory", null);
         }
@@ -98,8 +98,8 @@ final class ReportFile {
                 file + " is not a report of 'taffrail recovery inspect -o json': " + why, cause);
     }
 
-    private static Survivor survivor(Fields report) {
-        return new Survivor(
+    private static SurvivingNodeReport survivor(Fields report) {
+        return new SurvivingNodeReport(
                 report.text("clusterId"),
                 report.int32("nodeId"),
                 DirectoryId.parse(report.text("directoryId")),
@@ -118,8 +118,8 @@ final class ReportFile {
                 report.list("logs").stream().map(ReportFile::log).toList());
     }
 
-    private static Survivor.Log log(Fields log) {
-        return new Survivor.Log(
+    private static SurvivingNodeReport.Log log(Fields log) {
+        return new SurvivingNodeReport.Log(
                 new TopicPartition(
                         log.text("topic"),
                         TopicId.parse(log.text("topicId")),

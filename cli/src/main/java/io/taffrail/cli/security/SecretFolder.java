@@ -121,7 +121,7 @@ public record SecretFolder(Path path) {
     }
 
     /** Reads ca.pem and ca.key. */
-    Authority authority() throws IOException {
+    CertificateAuthority authority() throws IOException {
         if (!Files.exists(key("ca"))) {
             throw new CommandFailedException(
                     key("ca")
@@ -135,7 +135,7 @@ public record SecretFolder(Path path) {
                     "the CA in %s expired at %s: create another one with 'taffrail security init'"
                             .formatted(path, end));
         }
-        return new Authority(own.chain()[0], own.key());
+        return new CertificateAuthority(own.chain()[0], own.key());
     }
 
     /** Finds the CA of ca.key. While the CA is replaced, ca.pem has two. */

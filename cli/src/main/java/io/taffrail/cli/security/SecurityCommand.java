@@ -9,8 +9,8 @@ import io.taffrail.api.transport.SecretFile;
 import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputOption;
+import io.taffrail.cli.QuantityConverters;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Units;
 import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -66,14 +66,15 @@ public final class SecurityCommand {
                 names = "--valid-for",
                 paramLabel = "AGE",
                 defaultValue = "730d",
-                converter = Units.Age.class,
+                converter = QuantityConverters.Age.class,
                 description =
                         "Let the certificates expire after this time. The CA lasts ten years. Default: ${DEFAULT-VALUE}.")
         private Duration validity;
 
         Duration validity() {
             require(
-                    validity.toMinutes() >= 1 && validity.compareTo(Authority.VALIDITY) <= 0,
+                    validity.toMinutes() >= 1
+                            && validity.compareTo(CertificateAuthority.VALIDITY) <= 0,
                     "--valid-for must be from 1m to 3650d");
             return validity;
         }
@@ -159,7 +160,7 @@ public final class SecurityCommand {
                 Stream.of(
                                 hosts,
                                 common.hosts("--aliases", cluster.aliases, true),
-                                Authority.LOOPBACK)
+                                CertificateAuthority.LOOPBACK)
                         .flatMap(List::stream)
                         .distinct()
                         .toList();
@@ -181,7 +182,7 @@ public final class SecurityCommand {
                 files,
                 "Choose another --out, or use 'taffrail security renew' to renew certificates or add a host");
         Files.createDirectories(cluster.out);
-        Authority authority = Authority.create("Taffrail CA");
+        CertificateAuthority authority = CertificateAuthority.create("Taffrail CA");
         folder.write("ca", authority.certificate(), authority.key());
         X509Certificate node = create(folder, authority, NODE, names, validity);
         create(folder, authority, ADMIN, List.of(), validity);
@@ -216,12 +217,12 @@ public final class SecurityCommand {
 
     private static X509Certificate create(
             SecretFolder folder,
-            Authority authority,
+            CertificateAuthority authority,
             String name,
             List<String> hosts,
             Duration validity)
             throws IOException {
-        KeyPair keys = Authority.newKeys();
+        KeyPair keys = CertificateAuthority.newKeys();
         X509Certificate certificate = authority.issue(name, keys.getPublic(), hosts, validity);
         folder.write(name, certificate, keys.getPrivate(), StandardCopyOption.ATOMIC_MOVE);
         return certificate;
@@ -245,7 +246,7 @@ public final class SecurityCommand {
         List<String> more = common.hosts("--add-hosts", added == null ? List.of() : added, true);
         Duration validity = common.validity();
         SecretFolder folder = new SecretFolder(given.path);
-        Authority authority = folder.authority();
+        CertificateAuthority authority = folder.authority();
         Map<String, X509Certificate> issued = folder.certificates();
         for (String name : List.copyOf(issued.keySet())) {
             if (!authority.hasIssued(issued.get(name))) {
@@ -329,7 +330,7 @@ public final class SecurityCommand {
                         .formatted(file));
         Duration validity = common.validity();
         SecretFolder folder = new SecretFolder(given.path);
-        Authority authority = folder.authority();
+        CertificateAuthority authority = folder.authority();
         List<Path> files = List.of(folder.certificate(name), folder.key(name));
         if (!replace) {
             folder.requireAbsent(

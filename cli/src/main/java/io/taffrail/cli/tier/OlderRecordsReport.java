@@ -4,7 +4,7 @@ package io.taffrail.cli.tier;
 import com.fasterxml.jackson.core.JsonGenerator;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.Streams;
-import io.taffrail.tier.bucket.OlderRecords;
+import io.taffrail.tier.bucket.OlderManifestRecords;
 import io.taffrail.tier.bucket.StoredTopic;
 import java.io.IOException;
 import java.util.List;
@@ -13,7 +13,7 @@ import java.util.List;
  * Output on the records of a topic that only older manifests have. They are a warning and no
  * problem, because a backup that only adds files also has them after each ordinary expiry.
  */
-record OlderRecordsReport(String topic, List<OlderRecords> found) {
+record OlderRecordsReport(String topic, List<OlderManifestRecords> found) {
     static OlderRecordsReport of(StoredTopic topic, long nowMs) {
         return new OlderRecordsReport(topic.name(), topic.lastingOlderRecords(nowMs));
     }
@@ -23,7 +23,7 @@ record OlderRecordsReport(String topic, List<OlderRecords> found) {
     }
 
     void warn(Streams streams) {
-        OlderRecords.warnings(topic, found).forEach(streams.err()::warn);
+        OlderManifestRecords.warnings(topic, found).forEach(streams.err()::warn);
     }
 
     void writeField(JsonGenerator json) throws IOException {
@@ -31,7 +31,7 @@ record OlderRecordsReport(String topic, List<OlderRecords> found) {
             return;
         }
         json.writeArrayFieldStart("olderManifests");
-        for (OlderRecords each : found) {
+        for (OlderManifestRecords each : found) {
             json.writeStartObject();
             json.writeNumberField("partition", each.manifest().partition());
             JsonLines.int64(json, "fromOffset", each.fromOffset());

@@ -3,13 +3,13 @@ package io.taffrail.cli.tier;
 
 import io.taffrail.model.tier.BackupPoint;
 import io.taffrail.tier.backup.BackupStore;
-import io.taffrail.tier.backup.PointReport;
-import io.taffrail.tier.bucket.Bucket;
-import io.taffrail.tier.bucket.Lanes;
+import io.taffrail.tier.backup.RecoveryPointReport;
+import io.taffrail.tier.bucket.ParallelStoreRequests;
 import io.taffrail.tier.bucket.PartitionCheck;
 import io.taffrail.tier.bucket.PartitionObjects;
 import io.taffrail.tier.bucket.PartitionSurvey;
 import io.taffrail.tier.bucket.StoredTopic;
+import io.taffrail.tier.bucket.TierCatalog;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.RetryingStore;
 import io.taffrail.tier.store.StoreException;
@@ -25,11 +25,11 @@ public final class StoreReader implements AutoCloseable {
 
     private final ObjectStore store;
     private final ExecutorService threads = Executors.newFixedThreadPool(REQUESTS_AT_ONCE);
-    private final Bucket bucket;
+    private final TierCatalog bucket;
 
     StoreReader(ObjectStore store) {
         this.store = RetryingStore.withBackoff(store);
-        this.bucket = new Bucket(this.store, threads);
+        this.bucket = new TierCatalog(this.store, threads);
     }
 
     ObjectStore store() {
@@ -40,20 +40,21 @@ public final class StoreReader implements AutoCloseable {
         return store.location();
     }
 
-    Bucket.Contents contents() throws StoreException {
+    TierCatalog.Contents contents() throws StoreException {
         return await(bucket.contents());
     }
 
-    StoredTopic describe(Bucket.Folder folder) throws StoreException {
+    StoredTopic describe(TierCatalog.Folder folder) throws StoreException {
         return await(bucket.describe(folder));
     }
 
-    Bucket.Inventory describeAll(Bucket.Contents contents) throws StoreException {
+    TierCatalog.Inventory describeAll(TierCatalog.Contents contents) throws StoreException {
         return await(bucket.describeAll(contents));
     }
 
-    public <T> T readBackups(Lanes.Request<BackupStore, T> request) throws StoreException {
-        return await(Lanes.call(backups(), request, threads));
+    public <T> T readBackups(ParallelStoreRequests.Request<BackupStore, T> request)
+            throws StoreException {
+        return await(ParallelStoreRequests.call(backups(), request, threads));
     }
 
     private BackupStore backups() {
@@ -62,7 +63,7 @@ public final class StoreReader implements AutoCloseable {
     }
 
     /** Downloads and checks all objects of a recovery point. */
-    public PointReport check(BackupPoint point) throws StoreException {
+    public RecoveryPointReport check(BackupPoint point) throws StoreException {
         int downloads =
                 (int)
                         Math.max(
@@ -72,12 +73,14 @@ public final class StoreReader implements AutoCloseable {
                                         Runtime.getRuntime().maxMemory()
                                                 / 4
                                                 / BackupStore.OBJECT_BYTES));
-        return await(readBackups(backups -> PointReport.of(backups, point, threads, downloads)));
+        return await(
+                readBackups(backups -> RecoveryPointReport.of(backups, point, threads, downloads)));
     }
 
     /** Downloads and checks all objects of a topic. */
     List<PartitionCheck.Result> check(StoredTopic topic) throws StoreException {
-        return await(Lanes.map(topic.partitions(), each -> check(topic, each), threads));
+        return await(
+                ParallelStoreRequests.map(topic.partitions(), each -> check(topic, each), threads));
     }
 
     /** Adds what only the listing shows: that a newer manifest is missing. */

@@ -19,8 +19,8 @@ public final class TierCommand {
     public static CommandGroup group(Streams streams) {
         return CommandGroup.of(
                 new TierCommand(),
-                new ListCommand(streams),
-                new VerifyCommand(streams),
-                new RemoveCommand(streams));
+                new TierListCommand(streams),
+                new TierVerifyCommand(streams),
+                new TierRemoveCommand(streams));
     }
 }

@@ -29,18 +29,18 @@ final class LiveView {
     private static final Duration PATIENCE = Duration.ofSeconds(3);
 
     private final Terminal terminal;
-    private final Sampler sampler;
+    private final TopSampler sampler;
     private final Duration interval;
     private final BlockingQueue<Runnable> events = new LinkedBlockingQueue<>();
 
-    private Choice choice;
-    private Optional<Snapshot> last = Optional.empty();
+    private TopViewOptions choice;
+    private Optional<TopSnapshot> last = Optional.empty();
     private Optional<TopView> view = Optional.empty();
     private Optional<String> failure = Optional.empty();
     private long answeredNanos = System.nanoTime();
     private Duration nextAnswer;
 
-    LiveView(Terminal terminal, Sampler sampler, Duration interval, Choice choice) {
+    LiveView(Terminal terminal, TopSampler sampler, Duration interval, TopViewOptions choice) {
         this.terminal = terminal;
         this.sampler = sampler;
         this.interval = interval;
@@ -53,8 +53,8 @@ final class LiveView {
         daemon("keys", this::readKeys);
         daemon("sampler", this::sample);
         while (!choice.ended()) {
-            Size size = terminal.size();
-            terminal.show(Screen.live(view, notice(), choice, size), size);
+            TerminalSize size = terminal.size();
+            terminal.show(TopScreenLayout.live(view, notice(), choice, size), size);
             Runnable event = events.poll(REDRAW_MS, TimeUnit.MILLISECONDS);
             while (event != null) {
                 event.run();
@@ -87,7 +87,7 @@ final class LiveView {
                 Duration pause = interval;
                 try {
                     long started = System.nanoTime();
-                    Snapshot snapshot = sampler.take().snapshot();
+                    TopSnapshot snapshot = sampler.take().snapshot();
                     Duration took = Duration.ofNanos(System.nanoTime() - started);
                     pause = pauseAfter(took, interval);
                     Duration next = pause.plus(took);
@@ -109,7 +109,7 @@ final class LiveView {
         return pause.compareTo(interval) > 0 ? pause : interval;
     }
 
-    private void received(Snapshot snapshot, Duration next) {
+    private void received(TopSnapshot snapshot, Duration next) {
         if (!choice.paused()) {
             view = Optional.of(TopView.of(last, snapshot));
         }

@@ -30,7 +30,7 @@ final class Terminal implements AutoCloseable {
 
     private final Streams streams;
     private final AtExit restoring;
-    private Size size = new Size(24, 80);
+    private TerminalSize size = new TerminalSize(24, 80);
     private boolean closed;
 
     private Terminal(Streams streams, String settings) {
@@ -57,10 +57,10 @@ final class Terminal implements AutoCloseable {
     }
 
     /** Returns the present size, or the last known one if the terminal does not report it. */
-    synchronized Size size() {
+    synchronized TerminalSize size() {
         String[] words = shell("stty size >&2").orElse("").split(" ", -1);
         if (words.length == 2 && !words[0].equals("0") && !words[1].equals("0")) {
-            size = new Size(Integer.parseInt(words[0]), Integer.parseInt(words[1]));
+            size = new TerminalSize(Integer.parseInt(words[0]), Integer.parseInt(words[1]));
         }
         return size;
     }
@@ -69,10 +69,10 @@ final class Terminal implements AutoCloseable {
      * Replaces the content with these lines, at most as many as the terminal has rows. Overwrites
      * all characters in one write and never clears the screen, which would flicker.
      */
-    void show(List<Line> lines, Size size) throws IOException {
+    void show(List<TerminalLine> lines, TerminalSize size) throws IOException {
         StringBuilder frame = new StringBuilder();
         for (int row = 0; row < size.rows(); row++) {
-            Line line = row < lines.size() ? lines.get(row) : Line.plain("");
+            TerminalLine line = row < lines.size() ? lines.get(row) : TerminalLine.plain("");
             String text = line.truncated(size.columns()).text();
             frame.append("\033[").append(row + 1).append(";1H").append(code(line.style()));
             frame.append(text).append("\033[0m").append(" ".repeat(size.columns() - text.length()));
@@ -80,7 +80,7 @@ final class Terminal implements AutoCloseable {
         write(frame.toString());
     }
 
-    private static String code(Line.Style style) {
+    private static String code(TerminalLine.Style style) {
         return switch (style) {
             case PLAIN -> "";
             case HEADING -> "\033[1m";

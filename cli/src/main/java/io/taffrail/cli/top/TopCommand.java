@@ -3,11 +3,11 @@ package io.taffrail.cli.top;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.taffrail.cli.Connection;
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.OutputFormat;
+import io.taffrail.cli.QuantityConverters;
 import io.taffrail.cli.Streams;
-import io.taffrail.cli.Units;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Optional;
@@ -31,7 +31,7 @@ import picocli.CommandLine.Spec;
         })
 public final class TopCommand implements Callable<Integer> {
     private final Streams streams;
-    private final Connection connection;
+    private final CliClientFactory connection;
 
     @Spec private CommandSpec spec;
 
@@ -41,7 +41,7 @@ public final class TopCommand implements Callable<Integer> {
     @Option(
             names = "--interval",
             paramLabel = "SECONDS",
-            converter = Units.Seconds.class,
+            converter = QuantityConverters.Seconds.class,
             defaultValue = "2",
             description =
                     "Time between two refreshes, which is also the time over which rates are"
@@ -53,10 +53,10 @@ public final class TopCommand implements Callable<Integer> {
             names = "--sort",
             paramLabel = "COLUMN",
             defaultValue = "problems",
-            completionCandidates = Choice.Sort.Names.class,
+            completionCandidates = TopViewOptions.Sort.Names.class,
             description =
                     "Order of the partitions: ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
-    private Choice.Sort sort;
+    private TopViewOptions.Sort sort;
 
     @Option(names = "--topics", description = "Show topics instead of partitions.")
     private boolean byTopic;
@@ -79,7 +79,7 @@ public final class TopCommand implements Callable<Integer> {
     private OutputFormat output;
 
     /** Creates the command. */
-    public TopCommand(Streams streams, Connection connection) {
+    public TopCommand(Streams streams, CliClientFactory connection) {
         this.streams = streams;
         this.connection = connection;
     }
@@ -92,8 +92,9 @@ public final class TopCommand implements Callable<Integer> {
                     "--interval is " + intervalSeconds + ", but must be at least 1");
         }
         Duration interval = Duration.ofSeconds(intervalSeconds);
-        Choice choice = Choice.of(sort, byTopic && output != OutputFormat.JSON, filter);
-        try (Sampler sampler = new Sampler(connection)) {
+        TopViewOptions choice =
+                TopViewOptions.of(sort, byTopic && output != OutputFormat.JSON, filter);
+        try (TopSampler sampler = new TopSampler(connection)) {
             Optional<Terminal> terminal =
                     once || output == OutputFormat.JSON ? Optional.empty() : Terminal.open(streams);
             if (terminal.isPresent()) {
@@ -101,7 +102,7 @@ public final class TopCommand implements Callable<Integer> {
                     new LiveView(live, sampler, interval, choice).run();
                 }
             } else {
-                Snapshot before = sampler.take().snapshot();
+                TopSnapshot before = sampler.take().snapshot();
                 Thread.sleep(interval.toMillis()); // a rate needs two snapshots
                 print(before, sampler.take(), choice);
             }
@@ -109,7 +110,8 @@ public final class TopCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private void print(Snapshot before, Sampler.Sample now, Choice choice) throws IOException {
+    private void print(TopSnapshot before, TopSampler.Sample now, TopViewOptions choice)
+            throws IOException {
         TopView view = TopView.of(Optional.of(before), now.snapshot());
         if (output == OutputFormat.JSON) {
             JsonLines.print(
@@ -118,7 +120,7 @@ public final class TopCommand implements Callable<Integer> {
             return;
         }
         String text =
-                Screen.lines(view, choice, Size.UNLIMITED).stream()
+                TopScreenLayout.lines(view, choice, TerminalSize.UNLIMITED).stream()
                         .map(line -> line.text() + "\n")
                         .collect(Collectors.joining());
         streams.out().write(text.getBytes(UTF_8));

@@ -13,7 +13,7 @@ final class TopJson {
     private TopJson() {}
 
     /** Writes the view of a sample with these rows, which are partitions. */
-    static void write(JsonGenerator json, Sampler.Sample sample, TopView view, List<Row> rows)
+    static void write(JsonGenerator json, TopSampler.Sample sample, TopView view, List<TopRow> rows)
             throws IOException {
         json.writeBooleanField("healthy", view.problems().isEmpty());
         json.writeArrayFieldStart("reasons");
@@ -36,8 +36,8 @@ final class TopJson {
         }
         json.writeEndArray();
         json.writeArrayFieldStart("partitions");
-        for (Row row : rows) {
-            Row.Partition partition = (Row.Partition) row;
+        for (TopRow row : rows) {
+            TopRow.Partition partition = (TopRow.Partition) row;
             json.writeStartObject();
             json.writeStringField("topic", partition.topic());
             rate(json, partition.recordsPerSecond());

@@ -26,7 +26,7 @@ record TopView(
         ClusterDescription cluster,
         List<HealthProblem> problems,
         List<Broker> brokers,
-        List<Row.Partition> partitions) {
+        List<TopRow.Partition> partitions) {
     /**
      * Load of a broker.
      *
@@ -41,17 +41,17 @@ record TopView(
      *
      * @param before earlier snapshot; without one, no rate is known
      */
-    static TopView of(Optional<Snapshot> before, Snapshot now) {
-        Map<TopicId, Snapshot.Topic> earlier = new HashMap<>();
+    static TopView of(Optional<TopSnapshot> before, TopSnapshot now) {
+        Map<TopicId, TopSnapshot.Topic> earlier = new HashMap<>();
         before.ifPresent(snapshot ->
                 snapshot.topics().forEach(t -> earlier.put(t.description().topicId(), t)));
-        List<Row.Partition> partitions = new ArrayList<>();
-        for (Snapshot.Topic topic : now.topics()) {
-            Optional<Snapshot.Topic> old =
+        List<TopRow.Partition> partitions = new ArrayList<>();
+        for (TopSnapshot.Topic topic : now.topics()) {
+            Optional<TopSnapshot.Topic> old =
                     Optional.ofNullable(earlier.get(topic.description().topicId()));
             for (PartitionDescription partition : topic.description().partitions()) {
                 partitions.add(
-                        new Row.Partition(
+                        new TopRow.Partition(
                                 topic.description().topic(),
                                 partition,
                                 old.map(o -> rate(o, topic, partition.partition()))
@@ -72,7 +72,8 @@ record TopView(
      * Returns the records per second between two answers. The rate is unknown if a leader did not
      * report its log end, or if the log end moved back, because a new leader truncated the log.
      */
-    private static OptionalDouble rate(Snapshot.Topic before, Snapshot.Topic now, int partition) {
+    private static OptionalDouble rate(
+            TopSnapshot.Topic before, TopSnapshot.Topic now, int partition) {
         Optional<Long> from = logEnd(before, partition);
         Optional<Long> to = logEnd(now, partition);
         long nanos = now.nanos() - before.nanos();
@@ -83,7 +84,7 @@ record TopView(
     }
 
     /** Returns the log end offset. Partitions are numbered from 0 and never removed. */
-    private static Optional<Long> logEnd(Snapshot.Topic topic, int partition) {
+    private static Optional<Long> logEnd(TopSnapshot.Topic topic, int partition) {
         List<PartitionDescription> partitions = topic.description().partitions();
         return partition < partitions.size()
                 ? partitions.get(partition).offsets().map(PartitionOffsets::logEndOffset)
@@ -97,9 +98,9 @@ record TopView(
         private OptionalDouble recordsPerSecond = OptionalDouble.empty();
 
         /** Returns the loads by broker id. Brokers without replicas are missing. */
-        static Map<Integer, Load> of(List<Row.Partition> partitions) {
+        static Map<Integer, Load> of(List<TopRow.Partition> partitions) {
             Map<Integer, Load> loads = new HashMap<>();
-            for (Row.Partition row : partitions) {
+            for (TopRow.Partition row : partitions) {
                 for (ReplicaDescription replica : row.state().replicas()) {
                     loads.computeIfAbsent(replica.brokerId(), id -> new Load()).replicas++;
                 }
@@ -110,7 +111,7 @@ record TopView(
             return loads;
         }
 
-        private void lead(Row.Partition row) {
+        private void lead(TopRow.Partition row) {
             leaders++;
             row.recordsPerSecond()
                     .ifPresent(rate ->
@@ -125,6 +126,6 @@ record TopView(
 
     /** Returns the records per second of the whole cluster, or empty if they are unknown. */
     OptionalDouble recordsPerSecond() {
-        return Row.sum(partitions.stream());
+        return TopRow.sum(partitions.stream());
     }
 }

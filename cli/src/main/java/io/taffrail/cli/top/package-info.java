@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * {@code taffrail top}. {@link io.taffrail.cli.top.TopView} and {@link io.taffrail.cli.top.Screen}
- * are pure: the one compares two snapshots of the cluster, the other fits the result into a
- * terminal. {@link io.taffrail.cli.top.Sampler} asks the cluster, and {@link
- * io.taffrail.cli.top.Terminal} writes to the terminal.
+ * {@code taffrail top}. {@link io.taffrail.cli.top.TopView} and {@link
+ * io.taffrail.cli.top.TopScreenLayout} are pure: the one compares two snapshots of the cluster, the
+ * other fits the result into a terminal. {@link io.taffrail.cli.top.TopSampler} asks the cluster,
+ * and {@link io.taffrail.cli.top.Terminal} writes to the terminal.
  */
 package io.taffrail.cli.top;

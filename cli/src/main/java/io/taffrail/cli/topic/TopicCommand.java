@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.topic;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandGroup;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
 import picocli.CommandLine.Command;
 
@@ -11,16 +11,16 @@ import picocli.CommandLine.Command;
 public final class TopicCommand {
     private TopicCommand() {}
 
-    public static CommandGroup group(Streams streams, Connection connection) {
+    public static CommandGroup group(Streams streams, CliClientFactory connection) {
         return CommandGroup.of(
                 new TopicCommand(),
-                new CreateCommand(streams, connection),
-                new ListCommand(streams, connection),
-                new DescribeCommand(streams, connection),
-                new AlterCommand(streams, connection),
-                new OffsetsCommand(streams, connection),
-                new TrimCommand(streams, connection),
-                new RestoreCommand(streams, connection),
-                new DeleteCommand(streams, connection));
+                new TopicCreateCommand(streams, connection),
+                new TopicListCommand(streams, connection),
+                new TopicDescribeCommand(streams, connection),
+                new TopicAlterCommand(streams, connection),
+                new TopicOffsetsCommand(streams, connection),
+                new TopicTrimCommand(streams, connection),
+                new TopicRestoreCommand(streams, connection),
+                new TopicDeleteCommand(streams, connection));
     }
 }

@@ -3,7 +3,7 @@ package io.taffrail.cli.topic;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.taffrail.cli.Table;
+import io.taffrail.cli.TextTable;
 import io.taffrail.client.admin.ConfigEntry;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionOffsets;
@@ -67,8 +67,8 @@ public final class TopicTables {
         partitions(topic.partitions(), topic.replicationFactor()).writeTo(out);
     }
 
-    static Table configs(List<ConfigEntry> configs) {
-        Table table = new Table("SETTING", "VALUE", "SET BY");
+    static TextTable configs(List<ConfigEntry> configs) {
+        TextTable table = new TextTable("SETTING", "VALUE", "SET BY");
         for (ConfigEntry config : configs) {
             table.row(
                     config.name(),
@@ -79,9 +79,9 @@ public final class TopicTables {
         return table;
     }
 
-    private static Table partitions(List<PartitionDescription> partitions, int factor) {
-        Table table =
-                new Table(
+    private static TextTable partitions(List<PartitionDescription> partitions, int factor) {
+        TextTable table =
+                new TextTable(
                         "PARTITION",
                         "LEADER",
                         "EPOCH",
@@ -111,9 +111,9 @@ public final class TopicTables {
         return table;
     }
 
-    private static Table tiers(List<PartitionDescription> partitions) {
-        Table table =
-                new Table(
+    private static TextTable tiers(List<PartitionDescription> partitions) {
+        TextTable table =
+                new TextTable(
                         "PARTITION",
                         "LOCAL START",
                         "UPLOADED END",
@@ -128,14 +128,15 @@ public final class TopicTables {
                     cell(tier.map(PartitionTier::uploadedEndOffset)),
                     cell(tier.map(PartitionTier::remoteBytes)),
                     cell(tier.map(PartitionTier::pendingBytes)),
-                    tier.map(PartitionTier::uploadLag).map(Table::time).orElse(""));
+                    tier.map(PartitionTier::uploadLag).map(TextTable::time).orElse(""));
         }
         return table;
     }
 
     /** Returns the records that a restore gives to each partition. */
-    static Table restored(List<PartitionDescription> partitions) {
-        Table table = new Table("PARTITION", "REPLICAS", "LOG START", "LOG END", "REMOTE BYTES");
+    static TextTable restored(List<PartitionDescription> partitions) {
+        TextTable table =
+                new TextTable("PARTITION", "REPLICAS", "LOG START", "LOG END", "REMOTE BYTES");
         for (PartitionDescription partition : partitions) {
             table.row(
                     partition.partition(),

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.transaction;
 
+import io.taffrail.cli.CliClientFactory;
 import io.taffrail.cli.CommandGroup;
-import io.taffrail.cli.Connection;
 import io.taffrail.cli.Streams;
 import picocli.CommandLine.Command;
 
@@ -11,11 +11,11 @@ import picocli.CommandLine.Command;
 public final class TransactionCommand {
     private TransactionCommand() {}
 
-    public static CommandGroup group(Streams streams, Connection connection) {
+    public static CommandGroup group(Streams streams, CliClientFactory connection) {
         return CommandGroup.of(
                 new TransactionCommand(),
-                new ListCommand(streams, connection),
-                new DescribeCommand(streams, connection),
-                new AbortCommand(streams, connection));
+                new TransactionListCommand(streams, connection),
+                new TransactionDescribeCommand(streams, connection),
+                new TransactionAbortCommand(streams, connection));
     }
 }

@@ -3,7 +3,7 @@ package io.taffrail.cli.transaction;
 
 import io.taffrail.cli.JsonLines;
 import io.taffrail.cli.json.ProtoJson;
-import io.taffrail.client.control.Reply;
+import io.taffrail.client.control.AdminReply;
 import io.taffrail.model.batch.WriterIds;
 import java.io.IOException;
 import java.io.OutputStream;
@@ -17,7 +17,7 @@ final class WriterLines {
      * Prints each message of a repeated field as one line. Adds the field "writerId", because
      * {@code transaction abort} takes the id in that form.
      */
-    static void print(OutputStream out, Reply<?> reply, String field, List<Long> writerIds)
+    static void print(OutputStream out, AdminReply<?> reply, String field, List<Long> writerIds)
             throws IOException {
         try (JsonLines lines = new JsonLines(out)) {
             for (int i = 0; i < writerIds.size(); i++) {

@@ -58,34 +58,36 @@ class LackingReplicasTest {
                 Optional.empty());
     }
 
-    private static Wanted.Topic wanted(Optional<Integer> factor) {
-        return new Wanted.Topic(
+    private static DesiredState.Topic wanted(Optional<Integer> factor) {
+        return new DesiredState.Topic(
                 "orders",
                 Optional.empty(),
-                factor.map(count -> new Wanted.At<>(2, count)),
+                factor.map(count -> new DesiredState.At<>(2, count)),
                 Map.of());
     }
 
     @Test
     void applyAddsOnlyTheMissingReplicas() throws Exception {
-        Wanted file =
-                new Wanted(
-                        List.of(new Wanted.At<>(1, wanted(Optional.of(3)))),
+        DesiredState file =
+                new DesiredState(
+                        List.of(new DesiredState.At<>(1, wanted(Optional.of(3)))),
                         List.of(),
                         List.of(),
                         List.of(),
                         List.of(),
                         List.of());
 
-        assertThat(Difference.between(file, Map.of("orders", topic), Map.of(), AccessPolicy.EMPTY))
-                .containsExactly(new Change.AddReplicas(2, "orders", 1, 3, Set.of(1)));
+        assertThat(
+                        ApplyPlanner.between(
+                                file, Map.of("orders", topic), Map.of(), AccessPolicy.EMPTY))
+                .containsExactly(new ApplyStep.AddReplicas(2, "orders", 1, 3, Set.of(1)));
     }
 
     @Test
     void applyWarnsIfTheFileNamesNoFactor() {
-        assertThat(Difference.unmendedLack(wanted(Optional.empty()), topic).orElseThrow())
+        assertThat(ApplyPlanner.unmendedLack(wanted(Optional.empty()), topic).orElseThrow())
                 .contains("fewer than its 3 replicas");
-        assertThat(Difference.unmendedLack(wanted(Optional.of(3)), topic)).isEmpty();
+        assertThat(ApplyPlanner.unmendedLack(wanted(Optional.of(3)), topic)).isEmpty();
     }
 
     @Test

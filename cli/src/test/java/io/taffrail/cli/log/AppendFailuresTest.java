@@ -88,7 +88,7 @@ class AppendFailuresTest {
     void aLogThatSomebodyAppendsToIsLeftAlone() throws IOException {
         Path log = temp.resolve("log");
         TestLog.make(log);
-        DirectoryLock lock = DirectoryLock.take(log);
+        LogDirectoryLock lock = LogDirectoryLock.take(log);
         try (lock) {
             assertFailed(
                     TestLog.append(log, TestLog.lines(1), List.of()),
@@ -105,7 +105,7 @@ class AppendFailuresTest {
         Path log = Files.createDirectories(temp.resolve("data").resolve("logs")).resolve("log");
         TestLog.make(log);
         Files.createFile(temp.resolve("data").resolve("node.properties"));
-        Path lockFile = temp.resolve("data").resolve(DirectoryLock.SERVER_FILE_NAME);
+        Path lockFile = temp.resolve("data").resolve(LogDirectoryLock.SERVER_FILE_NAME);
         try (FileChannel server = FileChannel.open(lockFile, CREATE, WRITE)) {
             assertThat(server.lock().isValid()).isTrue();
             assertFailed(

@@ -84,7 +84,7 @@ class JournaledLogTest {
         assertThat(Cli.run("log", "dump", directory, "-o", "json").lines()).hasSize(3);
         run("verify", 0);
         assertThat(run("append", 1).err()).contains("Start that node");
-        Files.delete(directory.resolve(DirectoryLock.FILE_NAME));
+        Files.delete(directory.resolve(LogDirectoryLock.FILE_NAME));
         assertThat(TestLog.contents(directory)).isEqualTo(before);
     }
 

@@ -13,8 +13,8 @@ import io.taffrail.logstore.LogListener;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.logstore.files.SmallFile;
-import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.FsyncedEnd;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.Compression;
@@ -145,16 +145,16 @@ class VerifyClaimsTest {
     @Test
     void claimsAboveTheEntriesAreFound() throws IOException {
         Path directory = make("log", 100);
-        Checkpoint right = Checkpoint.read(files, directory).orElseThrow();
+        LogCheckpointFile right = LogCheckpointFile.read(files, directory).orElseThrow();
         assertThat(right.recoveryPoint()).isEqualTo(100);
 
-        new Checkpoint(PARTITION, 101, 0, 0, 0, 0).write(files, directory);
+        new LogCheckpointFile(PARTITION, 101, 0, 0, 0, 0).write(files, directory);
         assertFound(directory, "log", "everything below 101 was on disk once");
-        new Checkpoint(PARTITION, 100, 0, 101, 0, 0).write(files, directory);
+        new LogCheckpointFile(PARTITION, 100, 0, 101, 0, 0).write(files, directory);
         assertFound(directory, "log", "everything below 101 was on disk once");
-        new Checkpoint(PARTITION, 100, 101, 0, 0, 0).write(files, directory);
+        new LogCheckpointFile(PARTITION, 100, 101, 0, 0, 0).write(files, directory);
         assertFound(directory, "checkpoint", "starts at 101, above its end");
-        new Checkpoint(PARTITION, 100, 0, 0, 0, 101).write(files, directory);
+        new LogCheckpointFile(PARTITION, 100, 0, 0, 0, 101).write(files, directory);
         assertFound(directory, "checkpoint", "compacted up to 101");
         right.write(files, directory);
         FsyncedEnd sidecar = FsyncedEnd.read(files, directory);

@@ -34,7 +34,7 @@ class RecordTemplateTest {
 
     private static String written(String format, ConsumerRecord record) throws IOException {
         ByteArrayOutputStream out = new ByteArrayOutputStream();
-        FormatNames.formatOf(format, "=".getBytes(UTF_8), ShownPart.Both.RAW, false)
+        FormatNames.formatOf(format, "=".getBytes(UTF_8), KeyOrValueFormatter.Both.RAW, false)
                 .to(out)
                 .write(record);
         return out.toString(UTF_8);
@@ -77,7 +77,7 @@ class RecordTemplateTest {
                 new ConsumerRecord(PartitionRef.of("t", 0), 0, 0, 0, 0, null, value, List.of());
         ByteArrayOutputStream out = new ByteArrayOutputStream();
 
-        RecordTemplate.parse("{value}", ShownPart.Both.RAW).to(out).write(record);
+        RecordTemplate.parse("{value}", KeyOrValueFormatter.Both.RAW).to(out).write(record);
 
         assertThat(out.toByteArray()).containsExactly(0xFF, 0, '\n', 0x80, '\n');
     }
@@ -85,8 +85,9 @@ class RecordTemplateTest {
     @ParameterizedTest
     @ValueSource(strings = {"valeu", "{offste}", "{offset", "offset}", "{offset}\\", "{offset}\\x"})
     void refusesWhatIsNoFormat(String format) {
-        assertThatThrownBy(
-                        () -> FormatNames.formatOf(format, new byte[0], ShownPart.Both.RAW, false))
+        assertThatThrownBy(() ->
+                        FormatNames.formatOf(
+                                format, new byte[0], KeyOrValueFormatter.Both.RAW, false))
                 .isInstanceOf(IllegalArgumentException.class);
     }
 }

@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.broker.state.directory.DataDirectory;
 import io.taffrail.cli.Cli;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.quorum.PeerName;
-import io.taffrail.controller.ratis.StoredState;
+import io.taffrail.controller.quorum.RaftPeerName;
+import io.taffrail.controller.ratis.StoppedControllerState;
 import io.taffrail.logstore.compaction.TombstoneAges;
 import io.taffrail.logstore.files.NioFileSystem;
-import io.taffrail.logstore.recovery.Checkpoint;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.MetadataVersion;
@@ -70,10 +70,10 @@ class RecoveryCommandTest {
         try (DataDirectory directory = start(nodeId)) {
             directory.joinCluster(clusterId.toString());
             directory.storeBrokerEpoch(5);
-            StoredState.write(
+            StoppedControllerState.write(
                     directory.raftDirectory(),
                     clusterId,
-                    new PeerName(nodeId, directory.directoryId()),
+                    new RaftPeerName(nodeId, directory.directoryId()),
                     ControllerState.EMPTY.at(version));
         }
     }
@@ -156,7 +156,7 @@ class RecoveryCommandTest {
     @Test
     void thePlanListsALogWhoseJournalIsMissing() throws IOException {
         assertThat(plan(1).out()).doesNotContain("damaged replica");
-        new Checkpoint(ORDERS, 3, 0, 0, 0, 0, 1, TombstoneAges.UNKNOWN)
+        new LogCheckpointFile(ORDERS, 3, 0, 0, 0, 0, 1, TombstoneAges.UNKNOWN)
                 .write(new NioFileSystem(), log());
 
         requireDamagedReplica();

@@ -11,7 +11,7 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.tier.ObjectName;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TopicTier;
-import io.taffrail.tier.format.Manifests;
+import io.taffrail.tier.format.ManifestFormat;
 import io.taffrail.tier.format.ObjectKey;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -46,7 +46,7 @@ class OlderRecordsReportTest {
 
     private static TierManifest.Builder manifest(long counter) {
         TierManifest.Builder manifest =
-                Manifests.empty(0).toBuilder().setName(TierTranslator.toProto(name(counter)));
+                ManifestFormat.empty(0).toBuilder().setName(TierTranslator.toProto(name(counter)));
         manifest.getEndBuilder().setOffset(10);
         manifest.getTopicBuilder()
                 .setName("orders")
@@ -57,7 +57,7 @@ class OlderRecordsReportTest {
 
     private ObjectKey write(TierManifest.Builder manifest) throws IOException {
         ObjectKey key = ObjectKey.of(manifest.build());
-        write(key, Manifests.encode(manifest.build()));
+        write(key, ManifestFormat.encode(manifest.build()));
         return key;
     }
 

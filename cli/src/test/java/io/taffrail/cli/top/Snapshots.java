@@ -28,16 +28,16 @@ final class Snapshots {
 
     private Snapshots() {}
 
-    static Snapshot of(Snapshot.Topic... topics) {
+    static TopSnapshot of(TopSnapshot.Topic... topics) {
         return of(3, topics);
     }
 
-    static Snapshot of(int brokers, Snapshot.Topic... topics) {
+    static TopSnapshot of(int brokers, TopSnapshot.Topic... topics) {
         int partitions = 0;
-        for (Snapshot.Topic topic : topics) {
+        for (TopSnapshot.Topic topic : topics) {
             partitions += topic.description().partitionCount();
         }
-        return new Snapshot(
+        return new TopSnapshot(
                 new ClusterDescription(
                         "c",
                         new MetadataVersion(1, 20),
@@ -67,9 +67,9 @@ final class Snapshots {
                 "");
     }
 
-    static Snapshot.Topic topic(
+    static TopSnapshot.Topic topic(
             TopicId id, String name, double seconds, PartitionDescription... partitions) {
-        return new Snapshot.Topic(
+        return new TopSnapshot.Topic(
                 (long) (seconds * 1e9),
                 new TopicDescription(
                         name,

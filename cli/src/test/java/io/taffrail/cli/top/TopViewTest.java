@@ -5,7 +5,7 @@ import static io.taffrail.cli.top.Snapshots.partition;
 import static io.taffrail.cli.top.Snapshots.topic;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.cli.top.Choice.Sort;
+import io.taffrail.cli.top.TopViewOptions.Sort;
 import io.taffrail.client.admin.HealthProblem;
 import io.taffrail.model.TopicId;
 import java.time.Duration;
@@ -25,7 +25,7 @@ class TopViewTest {
 
     /** Two topics whose first partitions got 3,000 and 100 records in two seconds. */
     private static TopView twoTopics() {
-        Snapshot before =
+        TopSnapshot before =
                 Snapshots.of(
                         topic(CLICKS, "clicks", 1, partition(0, ZERO, ALL, 1_000, 0)),
                         topic(
@@ -34,7 +34,7 @@ class TopViewTest {
                                 1.5,
                                 partition(0, ONE, ALL, 500, 0),
                                 partition(1, ZERO, ALL, 70, 0)));
-        Snapshot now =
+        TopSnapshot now =
                 Snapshots.of(
                         topic(CLICKS, "clicks", 3, partition(0, ZERO, ALL, 4_000, 9)),
                         topic(
@@ -46,14 +46,14 @@ class TopViewTest {
         return TopView.of(Optional.of(before), now);
     }
 
-    private static List<String> names(TopView view, Choice choice) {
+    private static List<String> names(TopView view, TopViewOptions choice) {
         return choice.rows(view.partitions()).stream()
-                .map(row -> row instanceof Row.Topic topic ? topic.topic() : row.toString())
+                .map(row -> row instanceof TopRow.Topic topic ? topic.topic() : row.toString())
                 .toList();
     }
 
-    private static List<String> texts(List<Line> lines) {
-        return lines.stream().map(Line::text).toList();
+    private static List<String> texts(List<TerminalLine> lines) {
+        return lines.stream().map(TerminalLine::text).toList();
     }
 
     @Test
@@ -61,7 +61,7 @@ class TopViewTest {
         TopView view = twoTopics();
 
         assertThat(view.partitions())
-                .extracting(Row.Partition::recordsPerSecond)
+                .extracting(TopRow.Partition::recordsPerSecond)
                 .containsExactly(
                         OptionalDouble.of(1_500), OptionalDouble.of(50), OptionalDouble.empty());
         assertThat(view.recordsPerSecond()).hasValue(1_550);
@@ -75,17 +75,17 @@ class TopViewTest {
 
     @Test
     void rateIsUnknownWithoutAnEarlierLogEndOfTheSameLog() {
-        Snapshot now = Snapshots.of(topic(ORDERS, "orders", 3, partition(0, ZERO, ALL, 50, 0)));
-        Snapshot recreated =
+        TopSnapshot now = Snapshots.of(topic(ORDERS, "orders", 3, partition(0, ZERO, ALL, 50, 0)));
+        TopSnapshot recreated =
                 Snapshots.of(topic(CLICKS, "orders", 1, partition(0, ZERO, ALL, 10, 0)));
-        Snapshot truncated =
+        TopSnapshot truncated =
                 Snapshots.of(topic(ORDERS, "orders", 1, partition(0, ZERO, ALL, 60, 0)));
-        Snapshot silent =
+        TopSnapshot silent =
                 Snapshots.of(
                         topic(ORDERS, "orders", 1, partition(0, OptionalInt.empty(), ALL, 0, 0)));
-        Snapshot smaller = Snapshots.of(topic(ORDERS, "orders", 1));
+        TopSnapshot smaller = Snapshots.of(topic(ORDERS, "orders", 1));
 
-        for (Snapshot before : List.of(recreated, truncated, silent, smaller)) {
+        for (TopSnapshot before : List.of(recreated, truncated, silent, smaller)) {
             assertThat(TopView.of(Optional.of(before), now).recordsPerSecond()).isEmpty();
         }
         assertThat(TopView.of(Optional.empty(), now).recordsPerSecond()).isEmpty();
@@ -95,39 +95,42 @@ class TopViewTest {
     void sortsByTheChosenColumn() {
         TopView view = twoTopics();
 
-        assertThat(names(view, Choice.of(Sort.PROBLEMS, false, "")))
+        assertThat(names(view, TopViewOptions.of(Sort.PROBLEMS, false, "")))
                 .containsExactly("orders-1", "orders-0", "clicks-0");
-        assertThat(names(view, Choice.of(Sort.RATE, false, "")))
+        assertThat(names(view, TopViewOptions.of(Sort.RATE, false, "")))
                 .containsExactly("clicks-0", "orders-0", "orders-1");
-        assertThat(names(view, Choice.of(Sort.LAG, false, "")))
+        assertThat(names(view, TopViewOptions.of(Sort.LAG, false, "")))
                 .containsExactly("orders-0", "clicks-0", "orders-1");
-        assertThat(names(view, Choice.of(Sort.NAME, false, "ord")))
+        assertThat(names(view, TopViewOptions.of(Sort.NAME, false, "ord")))
                 .containsExactly("orders-0", "orders-1");
-        assertThat(names(view, Choice.of(Sort.PROBLEMS, true, "")))
+        assertThat(names(view, TopViewOptions.of(Sort.PROBLEMS, true, "")))
                 .containsExactly("orders", "clicks");
     }
 
     @Test
     void showsTheWholeSummaryOfAProblem() {
-        Snapshot now =
-                new Snapshot(
+        TopSnapshot now =
+                new TopSnapshot(
                         Snapshots.of().cluster(),
                         List.of(new HealthProblem("1 queue is held up: mail", "start a worker")),
                         List.of());
 
-        List<Line> lines =
-                Screen.lines(
+        List<TerminalLine> lines =
+                TopScreenLayout.lines(
                         TopView.of(Optional.empty(), now),
-                        Choice.of(Sort.NAME, false, ""),
-                        Size.UNLIMITED);
+                        TopViewOptions.of(Sort.NAME, false, ""),
+                        TerminalSize.UNLIMITED);
 
         assertThat(texts(lines)).startsWith("not healthy: 1 queue is held up: mail");
     }
 
     @Test
     void showsHealthBrokersAndPartitions() {
-        List<Line> lines =
-                Screen.lines(twoTopics(), Choice.of(Sort.PROBLEMS, false, ""), Size.UNLIMITED);
+        List<TerminalLine> lines =
+                TopScreenLayout.lines(
+                        twoTopics(),
+                        TopViewOptions.of(Sort.PROBLEMS, false, ""),
+                        TerminalSize.UNLIMITED);
 
         assertThat(texts(lines))
                 .containsExactly(
@@ -144,13 +147,22 @@ class TopViewTest {
                         "orders-0        1  0,1,2     0,1           50           40       0  -",
                         "clicks-0        0  0,1,2     0,1,2       1500            9       4  -");
         assertThat(lines)
-                .extracting(Line::style)
-                .endsWith(Line.Style.HEADING, Line.Style.BAD, Line.Style.WARNING, Line.Style.PLAIN);
+                .extracting(TerminalLine::style)
+                .endsWith(
+                        TerminalLine.Style.HEADING,
+                        TerminalLine.Style.BAD,
+                        TerminalLine.Style.WARNING,
+                        TerminalLine.Style.PLAIN);
     }
 
     @Test
     void showsTopics() {
-        assertThat(texts(Screen.lines(twoTopics(), Choice.of(Sort.RATE, true, ""), Size.UNLIMITED)))
+        assertThat(
+                        texts(
+                                TopScreenLayout.lines(
+                                        twoTopics(),
+                                        TopViewOptions.of(Sort.RATE, true, ""),
+                                        TerminalSize.UNLIMITED)))
                 .endsWith(
                         "the sums lack partitions that did not answer: orders-1",
                         "TOPIC   PARTITIONS  NO LEADER  REPLICAS NOT IN SYNC  RECORDS/S  REPLICA LAG  LOG MB",
@@ -181,19 +193,19 @@ class TopViewTest {
                         String.join(
                                 "\n",
                                 texts(
-                                        Screen.lines(
+                                        TopScreenLayout.lines(
                                                 view,
-                                                Choice.of(Sort.NAME, true, ""),
-                                                Size.UNLIMITED))))
+                                                TopViewOptions.of(Sort.NAME, true, ""),
+                                                TerminalSize.UNLIMITED))))
                 .containsPattern("REMOTE MB +UPLOAD LAG\norders .* 7 +40.0s$");
         assertThat(
                         String.join(
                                 "\n",
                                 texts(
-                                        Screen.lines(
+                                        TopScreenLayout.lines(
                                                 view,
-                                                Choice.of(Sort.NAME, false, ""),
-                                                Size.UNLIMITED))))
+                                                TopViewOptions.of(Sort.NAME, false, ""),
+                                                TerminalSize.UNLIMITED))))
                 .containsPattern("orders-0 .* 5 +40.0s +-\norders-1 .* 2 +3.0s +-");
     }
 
@@ -215,13 +227,14 @@ class TopViewTest {
                                                                                 .PartitionDescription
                                                                         []
                                                                 ::new))));
-        Choice choice = Choice.of(Sort.NAME, false, "");
+        TopViewOptions choice = TopViewOptions.of(Sort.NAME, false, "");
         for (int rows = 0; rows < 100; rows++) {
-            List<Line> lines = Screen.lines(view, choice, new Size(rows, 33));
+            List<TerminalLine> lines =
+                    TopScreenLayout.lines(view, choice, new TerminalSize(rows, 33));
             assertThat(lines).hasSizeLessThanOrEqualTo(rows);
             assertThat(lines).allMatch(line -> line.text().length() <= 33);
         }
-        assertThat(texts(Screen.lines(view, choice, new Size(24, 80))))
+        assertThat(texts(TopScreenLayout.lines(view, choice, new TerminalSize(24, 80))))
                 .hasSize(24)
                 .contains("and 22 more brokers", "and 42 more")
                 .anyMatch(line -> line.startsWith("     2  fenced"));
@@ -229,15 +242,15 @@ class TopViewTest {
 
     @Test
     void oldViewDoesNotClaimToBeHealthy() {
-        Choice choice = Choice.of(Sort.NAME, false, "");
-        Size size = new Size(20, 90);
+        TopViewOptions choice = TopViewOptions.of(Sort.NAME, false, "");
+        TerminalSize size = new TerminalSize(20, 90);
 
-        assertThat(texts(Screen.live(Optional.empty(), Optional.empty(), choice, size)))
+        assertThat(texts(TopScreenLayout.live(Optional.empty(), Optional.empty(), choice, size)))
                 .hasSize(20)
                 .startsWith("connecting", "");
         assertThat(
                         texts(
-                                Screen.live(
+                                TopScreenLayout.live(
                                         Optional.of(twoTopics()),
                                         Optional.of("no answer for 9 s"),
                                         choice,
@@ -261,7 +274,7 @@ class TopViewTest {
 
     @Test
     void keysChangeTheChoice() {
-        Choice choice = Choice.of(Sort.PROBLEMS, false, "");
+        TopViewOptions choice = TopViewOptions.of(Sort.PROBLEMS, false, "");
 
         assertThat(choice.press("s").sort()).isEqualTo(Sort.RATE);
         assertThat(choice.press("sssss")).isEqualTo(choice);
@@ -270,12 +283,14 @@ class TopViewTest {
         assertThat(choice.press("q").ended()).isTrue();
         assertThat(choice.press("\033[A")).isEqualTo(choice);
         assertThat(choice.press("/sq\177q").filter()).isEqualTo("sq");
-        assertThat(choice.press("/sq\nq")).isEqualTo(Choice.of(Sort.PROBLEMS, false, "sq").quit());
+        assertThat(choice.press("/sq\nq"))
+                .isEqualTo(TopViewOptions.of(Sort.PROBLEMS, false, "sq").quit());
         assertThat(choice.press("/sq").press("\033")).isEqualTo(choice);
     }
 
     @Test
     void linesHaveNoControlCharacters() {
-        assertThat(Line.plain("a\033[2Jb\nc\u009b").text()).isEqualTo("a\\u001b[2Jb\\nc\\u009b");
+        assertThat(TerminalLine.plain("a\033[2Jb\nc\u009b").text())
+                .isEqualTo("a\\u001b[2Jb\\nc\\u009b");
     }
 }

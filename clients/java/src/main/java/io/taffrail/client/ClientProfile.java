@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
-import io.taffrail.client.connection.Mistakes;
+import io.taffrail.client.connection.ArgumentChecks;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Locale;
@@ -43,7 +43,7 @@ public record ClientProfile(String bootstrap, Credentials credentials, String ra
     public static ClientProfile load(
             Optional<String> name, Optional<String> bootstrap, Map<String, String> environment) {
         if (name.isEmpty() && bootstrap.isEmpty()) {
-            Mistakes.ofVariables(environment.keySet());
+            ArgumentChecks.ofVariables(environment.keySet());
         }
         Path home = Path.of(variable(environment, "HOME").orElse(System.getProperty("user.home")));
         Path usual =

@@ -67,9 +67,9 @@ public record ClientSettings(
                     "rack has %d characters, but at most %d are allowed"
                             .formatted(rack.length(), MAX_RACK_LENGTH));
         }
-        Positive.checkNotNegative("exitTimeout", exitTimeout);
-        Positive.check("connectTimeout", connectTimeout);
-        Positive.check("requestTimeout", requestTimeout);
+        SettingRanges.checkNotNegative("exitTimeout", exitTimeout);
+        SettingRanges.check("connectTimeout", connectTimeout);
+        SettingRanges.check("requestTimeout", requestTimeout);
         if (keepAlive.compareTo(LEAST_KEEP_ALIVE) < 0) {
             throw new IllegalArgumentException(
                     "keepAlive is "

@@ -49,9 +49,9 @@ public record ConsumerSettings(
 
     public ConsumerSettings {
         Objects.requireNonNull(outOfRange, "outOfRange");
-        Positive.check(
+        SettingRanges.check(
                 "maxBufferedBytes", maxBufferedBytes, LEAST_BUFFERED_BYTES, Integer.MAX_VALUE);
-        Positive.check("maxPollRecords", maxPollRecords, 1, Integer.MAX_VALUE);
+        SettingRanges.check("maxPollRecords", maxPollRecords, 1, Integer.MAX_VALUE);
     }
 
     /** Creates settings with a policy that the application has chosen. */

@@ -2,7 +2,7 @@
 package io.taffrail.client;
 
 import io.taffrail.client.process.FailurePolicy;
-import io.taffrail.client.process.Processing;
+import io.taffrail.client.process.ProcessorLifecycle;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -52,11 +52,11 @@ public final class Processor {
         Map<PartitionRef, Long> find(Set<PartitionRef> assigned) throws Exception;
     }
 
-    private final Processing processing;
+    private final ProcessorLifecycle processing;
     private final RetrySettings retry;
     private final boolean autoCommit;
 
-    Processor(Processing processing, RetrySettings retry, boolean autoCommit) {
+    Processor(ProcessorLifecycle processing, RetrySettings retry, boolean autoCommit) {
         this.processing = processing;
         this.retry = retry;
         this.autoCommit = autoCommit;
@@ -95,7 +95,7 @@ public final class Processor {
      *     waits for handlers or another attempt
      */
     public void process(int concurrency, Handler handler) throws InterruptedException {
-        Positive.check("concurrency", concurrency, 1, MAX_CONCURRENCY);
+        SettingRanges.check("concurrency", concurrency, 1, MAX_CONCURRENCY);
         Objects.requireNonNull(handler, "handler");
         processing.records(concurrency, one -> handler.handle(one.getFirst()), policy());
     }
@@ -111,8 +111,8 @@ public final class Processor {
      */
     public void processBatches(int maxRecords, Duration maxWait, BatchHandler handler)
             throws InterruptedException {
-        Positive.check("maxRecords", maxRecords, 1, Integer.MAX_VALUE);
-        Positive.checkNotNegative("maxWait", maxWait);
+        SettingRanges.check("maxRecords", maxRecords, 1, Integer.MAX_VALUE);
+        SettingRanges.checkNotNegative("maxWait", maxWait);
         processing.batches(
                 maxRecords, maxWait, Objects.requireNonNull(handler, "handler")::handle, policy());
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
-import io.taffrail.client.connection.Mistakes;
+import io.taffrail.client.connection.ArgumentChecks;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.RecordHeader;
 import java.io.IOException;
@@ -125,7 +125,7 @@ public final class ProducerRecord {
                 headerValue,
                 () -> "the value of header '" + name + "' is null; use an empty array or text");
         RecordHeader header = RecordHeader.of(name, headerValue);
-        Mistakes.ofHeader(header);
+        ArgumentChecks.ofHeader(header);
         return header;
     }
 
@@ -161,7 +161,7 @@ public final class ProducerRecord {
      * record gets the time at which it is sent.
      */
     public ProducerRecord withTimestampMs(long timestamp) {
-        Mistakes.ofTime("the timestampMs of a record", timestamp);
+        ArgumentChecks.ofTime("the timestampMs of a record", timestamp);
         return withTimestamp(Instant.ofEpochMilli(timestamp));
     }
 
@@ -182,7 +182,7 @@ public final class ProducerRecord {
      * once. It replaces an earlier time.
      */
     public ProducerRecord withDeliverAt(Instant due) {
-        if (!Mistakes.isUsualTime(Objects.requireNonNull(due, "deliverAt").toEpochMilli())) {
+        if (!ArgumentChecks.isUsualTime(Objects.requireNonNull(due, "deliverAt").toEpochMilli())) {
             throw new IllegalArgumentException(
                     "deliverAt is " + due + ": check the unit from which it was computed");
         }
@@ -202,11 +202,11 @@ public final class ProducerRecord {
     }
 
     private static RecordHeader dueTime(Instant due) {
-        return RecordHeader.of(Mistakes.DELIVER_AT, utf8(Long.toString(due.toEpochMilli())));
+        return RecordHeader.of(ArgumentChecks.DELIVER_AT, utf8(Long.toString(due.toEpochMilli())));
     }
 
     private static boolean isDueTime(RecordHeader header) {
-        return Mistakes.DELIVER_AT.equals(header.key());
+        return ArgumentChecks.DELIVER_AT.equals(header.key());
     }
 
     public String topic() {

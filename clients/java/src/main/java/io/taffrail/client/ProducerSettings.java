@@ -52,13 +52,13 @@ public record ProducerSettings(
     public ProducerSettings {
         Objects.requireNonNull(acks, "acks");
         Objects.requireNonNull(compression, "compression");
-        Positive.check("batchBytes", batchBytes, 1, MOST_BATCH_BYTES);
-        Positive.checkNotNegative("linger", linger);
-        Positive.check("maxBufferedBytes", maxBufferedBytes, 1, Integer.MAX_VALUE);
-        Positive.checkNotNegative("maxBlock", maxBlock);
-        Positive.check("requestTimeout", requestTimeout);
-        Positive.check("deliveryTimeout", deliveryTimeout);
-        Positive.check("maxInFlight", maxInFlight, 1, MOST_IN_FLIGHT);
+        SettingRanges.check("batchBytes", batchBytes, 1, MOST_BATCH_BYTES);
+        SettingRanges.checkNotNegative("linger", linger);
+        SettingRanges.check("maxBufferedBytes", maxBufferedBytes, 1, Integer.MAX_VALUE);
+        SettingRanges.checkNotNegative("maxBlock", maxBlock);
+        SettingRanges.check("requestTimeout", requestTimeout);
+        SettingRanges.check("deliveryTimeout", deliveryTimeout);
+        SettingRanges.check("maxInFlight", maxInFlight, 1, MOST_IN_FLIGHT);
         if (requestTimeout.toMillis() < 1 || requestTimeout.toMillis() > Integer.MAX_VALUE) {
             throw new IllegalArgumentException(
                     "requestTimeout is " + requestTimeout + ": allowed is 1 ms to 24 days");

@@ -29,7 +29,7 @@ public final class RetryLaterException extends RuntimeException {
         this.delay =
                 delay == null || delay.isNegative()
                         ? null
-                        : Collections.min(List.of(delay, Positive.LONGEST));
+                        : Collections.min(List.of(delay, SettingRanges.LONGEST));
     }
 
     /** Does the same, with a cause that is logged and becomes the job's last error. */

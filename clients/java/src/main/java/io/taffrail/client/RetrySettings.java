@@ -22,8 +22,8 @@ public record RetrySettings(
         Optional<OnFailure> onFailure) {
 
     public RetrySettings {
-        Positive.check("attempts", attempts, 1, Integer.MAX_VALUE);
-        Positive.checkNotNegative("backoff", backoff);
+        SettingRanges.check("attempts", attempts, 1, Integer.MAX_VALUE);
+        SettingRanges.checkNotNegative("backoff", backoff);
         deadLetterTopic.ifPresent(TopicPartition::requireTopicName);
         Objects.requireNonNull(onFailure, "onFailure");
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
-import io.taffrail.client.connection.Mistakes;
+import io.taffrail.client.connection.ArgumentChecks;
 import io.taffrail.model.TopicId;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -51,7 +51,7 @@ public sealed interface StartFrom {
      * 1970. Without such a record, reading starts at {@link #latest}.
      */
     static StartFrom timestampMs(long timestampMs) {
-        Mistakes.ofTime("StartFrom.timestampMs", timestampMs);
+        ArgumentChecks.ofTime("StartFrom.timestampMs", timestampMs);
         return new AtTimestamp(timestampMs);
     }
 

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
-import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.ArgumentChecks;
+import io.taffrail.client.connection.BlockingWaits;
+import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.connection.HealthLog;
-import io.taffrail.client.connection.Libraries;
-import io.taffrail.client.connection.Mistakes;
-import io.taffrail.client.connection.Waits;
+import io.taffrail.client.connection.LibraryVersionCheck;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.client.fetch.StreamingConsumer;
 import io.taffrail.client.group.ProcessorInput;
 import io.taffrail.client.group.StreamingGroupConsumer;
 import io.taffrail.client.group.TransactionInput;
-import io.taffrail.client.process.Processing;
+import io.taffrail.client.process.ProcessorLifecycle;
 import io.taffrail.client.produce.ExitFlush;
 import io.taffrail.client.produce.StreamingProducer;
 import io.taffrail.client.produce.TracedProducer;
 import io.taffrail.client.produce.TracedTransactionalProducer;
 import io.taffrail.client.transaction.ReopeningProducer;
-import io.taffrail.client.work.Worker;
+import io.taffrail.client.work.QueueWorkerLoop;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.CodecUnavailableException;
@@ -42,20 +42,20 @@ public final class TaffrailClient implements AutoCloseable {
     /** Time beyond the limit of closing in which members can still commit and leave. */
     private static final Duration LEAVE_GRACE = Duration.ofSeconds(1);
 
-    private final Connection connection;
+    private final ClusterConnection connection;
     private final Admin admin;
     private final Set<StreamingProducer> producers = ConcurrentHashMap.newKeySet();
     private final Set<TransactionalProducer> transactional = ConcurrentHashMap.newKeySet();
     private final Set<Consumer> consumers = ConcurrentHashMap.newKeySet();
     private final Set<GroupConsumer> groupConsumers = ConcurrentHashMap.newKeySet();
-    private final Set<Processing> processors = ConcurrentHashMap.newKeySet();
-    private final Set<Worker> workers = ConcurrentHashMap.newKeySet();
+    private final Set<ProcessorLifecycle> processors = ConcurrentHashMap.newKeySet();
+    private final Set<QueueWorkerLoop> workers = ConcurrentHashMap.newKeySet();
     private final ExitFlush exitFlush;
     private volatile boolean closing;
     private volatile boolean closed;
 
     private TaffrailClient(ClientSettings settings) {
-        this.connection = new Connection(settings, Clock.SYSTEM);
+        this.connection = new ClusterConnection(settings, Clock.SYSTEM);
         this.admin = new RemoteAdmin(connection);
         this.exitFlush = new ExitFlush(producers, settings.exitTimeout());
     }
@@ -78,7 +78,7 @@ public final class TaffrailClient implements AutoCloseable {
      *     be used, or if the application has versions of gRPC, protobuf or Netty that do not fit
      */
     public static TaffrailClient connect(ClientSettings settings) {
-        Libraries.requireCompatible();
+        LibraryVersionCheck.requireCompatible();
         return new TaffrailClient(settings);
     }
 
@@ -95,7 +95,7 @@ public final class TaffrailClient implements AutoCloseable {
     public Producer newProducer(ProducerSettings settings) {
         requireOpen();
         requireCodec(settings);
-        Mistakes.ofSettings(settings);
+        ArgumentChecks.ofSettings(settings);
         Closing closing = new Closing();
         StreamingProducer producer =
                 new StreamingProducer(settings, connection, Clock.SYSTEM, closing);
@@ -240,7 +240,8 @@ public final class TaffrailClient implements AutoCloseable {
         Closing closing = new Closing();
         ProcessorInput input =
                 new ProcessorInput(groupId, topics, settings, connection, admin, closing);
-        Processing processing = new Processing(input, connection, settings.listener());
+        ProcessorLifecycle processing =
+                new ProcessorLifecycle(input, connection, settings.listener());
         closing.then = () -> processors.remove(processing);
         processors.add(processing);
         return new Processor(processing, retry, settings.autoCommit());
@@ -262,10 +263,10 @@ public final class TaffrailClient implements AutoCloseable {
      */
     public void work(String queue, Task.Handler handler, int concurrency)
             throws InterruptedException {
-        Positive.check("concurrency", concurrency, 1, 1_000);
+        SettingRanges.check("concurrency", concurrency, 1, 1_000);
         requireOpen();
-        Worker worker =
-                new Worker(
+        QueueWorkerLoop worker =
+                new QueueWorkerLoop(
                         connection,
                         Objects.requireNonNull(queue, "queue"),
                         Objects.requireNonNull(handler, "handler"),
@@ -299,7 +300,7 @@ public final class TaffrailClient implements AutoCloseable {
      * @throws TaffrailException if the call failed
      */
     public static <T> T await(CompletableFuture<T> future) {
-        return Waits.await(future);
+        return BlockingWaits.await(future);
     }
 
     private void requireOpen() {
@@ -323,7 +324,7 @@ public final class TaffrailClient implements AutoCloseable {
     @Override
     public void close() {
         close(
-                Waits.countdown(connection.settings().requestTimeout()),
+                BlockingWaits.countdown(connection.settings().requestTimeout()),
                 () -> closeRest(StreamingProducer::close, () -> {}));
     }
 
@@ -332,7 +333,7 @@ public final class TaffrailClient implements AutoCloseable {
      * Leaving groups and ending transactions get one more second.
      */
     public void close(Duration timeout) {
-        Supplier<Duration> left = Waits.countdown(timeout);
+        Supplier<Duration> left = BlockingWaits.countdown(timeout);
         close(
                 left,
                 () ->
@@ -344,9 +345,9 @@ public final class TaffrailClient implements AutoCloseable {
     private void close(Supplier<Duration> forHandlers, Runnable closeRest) {
         producers.forEach(StreamingProducer::requireMayWaitForClose);
         closing = true;
-        processors.forEach(Processing::stop);
-        workers.forEach(Worker::stop);
-        Optional<Worker> working =
+        processors.forEach(ProcessorLifecycle::stop);
+        workers.forEach(QueueWorkerLoop::stop);
+        Optional<QueueWorkerLoop> working =
                 workers.stream()
                         .filter(worker -> worker.isCurrent() && !worker.ended().isDone())
                         .findAny();
@@ -354,15 +355,16 @@ public final class TaffrailClient implements AutoCloseable {
             var _ = working.get().ended().thenRun(() -> close(forHandlers, closeRest));
             return;
         }
-        Optional<Processing> calling = processors.stream().filter(Processing::isCurrent).findAny();
+        Optional<ProcessorLifecycle> calling =
+                processors.stream().filter(ProcessorLifecycle::isCurrent).findAny();
         if (calling.isPresent()) {
             calling.get().afterEnd(() -> close(forHandlers, closeRest));
             return;
         }
         exitFlush.noteClose();
         processors.forEach(each -> each.awaitEnd(forHandlers.get()));
-        for (Worker worker : workers) {
-            if (!Waits.awaitDone(worker.ended(), forHandlers.get())) {
+        for (QueueWorkerLoop worker : workers) {
+            if (!BlockingWaits.awaitDone(worker.ended(), forHandlers.get())) {
                 HealthLog.LOG.warn(
                         "closing before a worker has ended, so its jobs may run again; give close a longer timeout");
             }

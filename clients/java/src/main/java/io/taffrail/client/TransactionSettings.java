@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client;
 
-import io.taffrail.client.connection.Mistakes;
+import io.taffrail.client.connection.ArgumentChecks;
 import io.taffrail.model.Acks;
 import java.time.Duration;
 import java.util.Objects;
@@ -29,7 +29,7 @@ public record TransactionSettings(String name, Duration timeout, ProducerSetting
             throw new IllegalArgumentException(
                     "sending must have acks ALL and be idempotent, as every transaction is");
         }
-        Mistakes.ofSettings(sending);
+        ArgumentChecks.ofSettings(sending);
     }
 
     /** Returns settings without a name, and with a timeout of 10 s. */

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.client.admin.OffsetSpec;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.TopicInfo;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.KnownTopic;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -258,9 +258,9 @@ class FailoverTest {
         cluster.createTopic("t", 1);
         cluster.broker(0).misdeeds().tellsNoNews = true;
         ClientSettings settings = ClientSettings.of(cluster.bootstrap());
-        try (Connection connection = new Connection(settings, Clock.SYSTEM)) {
-            CompletableFuture<TopicInfo> first = connection.metadata().topic("t");
-            CompletableFuture<TopicInfo> second = connection.metadata().topic("t");
+        try (ClusterConnection connection = new ClusterConnection(settings, Clock.SYSTEM)) {
+            CompletableFuture<KnownTopic> first = connection.metadata().topic("t");
+            CompletableFuture<KnownTopic> second = connection.metadata().topic("t");
             assertThatThrownBy(() -> second.get(2, TimeUnit.SECONDS))
                     .isInstanceOf(TimeoutException.class);
 

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.client.admin.NewTopic;
 import io.taffrail.client.admin.QueueSettings;
-import io.taffrail.client.connection.Mistakes;
+import io.taffrail.client.connection.ArgumentChecks;
 import io.taffrail.client.process.FailurePolicy;
 import io.taffrail.model.batch.RecordHeader;
 import java.lang.reflect.Method;
@@ -118,7 +118,7 @@ class OptionsTest {
                     refused(
                             RECORD,
                             "header",
-                            each -> each.withHeader(Mistakes.DELIVER_AT, new byte[] {'5'})),
+                            each -> each.withHeader(ArgumentChecks.DELIVER_AT, new byte[] {'5'})),
                     refused(
                             RECORD,
                             "header",
@@ -199,7 +199,7 @@ class OptionsTest {
     void anErrorNamesAMisspeltVariable() {
         Set<String> names =
                 Set.of("TAFFRAIL_BOOTSTRAP_SERVERS", "TAFFRAIL_PROFILE", "TAFFRAIL_CLIENT_PORT");
-        assertThatThrownBy(() -> Mistakes.ofVariables(names))
+        assertThatThrownBy(() -> ArgumentChecks.ofVariables(names))
                 .hasMessageContaining("TAFFRAIL_BOOTSTRAP_SERVERS");
     }
 

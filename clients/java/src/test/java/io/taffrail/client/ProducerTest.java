@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.assertj.core.api.InstanceOfAssertFactories.type;
 
-import io.taffrail.client.connection.Outputs;
+import io.taffrail.client.connection.OutputBarrier;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.Compression;
@@ -425,7 +425,7 @@ class ProducerTest {
                 client.newProducer(
                         QUICK.withLinger(Duration.ofHours(1))
                                 .withDeliveryTimeout(Duration.ofDays(1)));
-        Outputs.Source outputs = (Outputs.Source) producer;
+        OutputBarrier.Source outputs = (OutputBarrier.Source) producer;
         for (int count : List.of(1, 2, 3, 4, 5)) {
             assertThat(producer.send(record(count))).isNotDone();
             assertThat(outputs.settled()).isNotDone();

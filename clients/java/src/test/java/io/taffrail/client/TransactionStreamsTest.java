@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.api.v1.TransactRequest;
-import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.produce.TransactionStreams;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
@@ -27,8 +27,8 @@ class TransactionStreamsTest {
     private static final long WRITER = WriterIds.of(1, 0, 1);
 
     private final FakeCluster cluster = new FakeCluster(1);
-    private final Connection connection =
-            new Connection(ClientSettings.of(cluster.bootstrap()), Clock.SYSTEM);
+    private final ClusterConnection connection =
+            new ClusterConnection(ClientSettings.of(cluster.bootstrap()), Clock.SYSTEM);
     private final TransactionStreams streams =
             new TransactionStreams(ProducerSettings.defaults(), connection, WRITER);
 

@@ -16,8 +16,8 @@ import io.taffrail.api.v1.SettleRequest;
 import io.taffrail.api.v1.SettleResponse;
 import io.taffrail.api.v1.WorkRequest;
 import io.taffrail.api.v1.WorkResponse;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.work.Worker;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.work.QueueWorkerLoop;
 import io.taffrail.model.Clock;
 import io.taffrail.testsupport.fake.FakeCluster;
 import java.util.concurrent.BlockingQueue;
@@ -46,9 +46,9 @@ class WorkerLeaseTest {
     private final AtomicLong skippedWallMs = new AtomicLong();
     private final AtomicReference<Deadline> settleDeadline = new AtomicReference<>();
     private final FakeCluster cluster = new FakeCluster(1, new FakeQueue());
-    private final Connection connection =
-            new Connection(ClientSettings.of(cluster.bootstrap()), new SkippingClock());
-    private final Worker worker = new Worker(connection, "mail", this::handle, 1);
+    private final ClusterConnection connection =
+            new ClusterConnection(ClientSettings.of(cluster.bootstrap()), new SkippingClock());
+    private final QueueWorkerLoop worker = new QueueWorkerLoop(connection, "mail", this::handle, 1);
     private Stream stream;
 
     private final class SkippingClock implements Clock {

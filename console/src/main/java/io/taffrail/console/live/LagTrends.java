@@ -18,15 +18,15 @@ public final class LagTrends {
     private static final Duration SPACING = Duration.ofSeconds(5);
     private static final Duration TREND = Duration.ofSeconds(30);
 
-    private Map<String, Series> byGroup = Map.of();
+    private Map<String, ConsoleTimeSeries> byGroup = Map.of();
 
     synchronized void add(long timeMs, List<GroupLag> groups) {
-        Map<String, Series> kept = new HashMap<>();
+        Map<String, ConsoleTimeSeries> kept = new HashMap<>();
         groups.stream()
                 .sorted(Comparator.comparingLong(GroupLag::lagRecords).reversed())
                 .limit(GROUPS)
                 .forEach(lag -> {
-                    Series series = of(lag.group().groupId());
+                    ConsoleTimeSeries series = of(lag.group().groupId());
                     if (lag.unknownPartitionCount() == 0) { // or the lag would seem to fall
                         series.add(timeMs, lag.lagRecords());
                     }
@@ -35,8 +35,9 @@ public final class LagTrends {
         byGroup = kept;
     }
 
-    private Series of(String groupId) {
-        return Objects.requireNonNullElseGet(byGroup.get(groupId), () -> new Series(SPACING));
+    private ConsoleTimeSeries of(String groupId) {
+        return Objects.requireNonNullElseGet(
+                byGroup.get(groupId), () -> new ConsoleTimeSeries(SPACING));
     }
 
     /** Returns the records per second by which the lag has grown lately. */
@@ -45,6 +46,6 @@ public final class LagTrends {
     }
 
     public synchronized String chart(String groupId) {
-        return Series.json(of(groupId));
+        return ConsoleTimeSeries.json(of(groupId));
     }
 }

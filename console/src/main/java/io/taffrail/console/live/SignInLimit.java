@@ -6,7 +6,7 @@ import com.google.common.cache.CacheLoader;
 import com.google.common.cache.LoadingCache;
 import com.google.common.collect.HashMultiset;
 import com.google.common.collect.Multiset;
-import io.taffrail.console.web.Refusal;
+import io.taffrail.console.web.ConsoleRequestException;
 import java.net.InetAddress;
 import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -28,16 +28,17 @@ final class SignInLimit {
                     .expireAfterWrite(Duration.ofMinutes(1))
                     .build(CacheLoader.from(() -> new AtomicInteger()));
 
-    /** Counts an attempt, or throws a {@link Refusal}. */
+    /** Counts an attempt, or throws a {@link ConsoleRequestException}. */
     synchronized void begin(InetAddress client) {
         if (failures.getUnchecked(client).get() >= FAILURES_A_MINUTE) {
-            throw new Refusal(
+            throw new ConsoleRequestException(
                     429,
                     "Too many attempts from %s have failed. Try again in a minute."
                             .formatted(client.getHostAddress()));
         }
         if (running.size() >= AT_ONCE || running.count(client) >= AT_ONCE_OF_AN_ADDRESS) {
-            throw new Refusal(429, "Too many users are signing in. Try again in a moment.");
+            throw new ConsoleRequestException(
+                    429, "Too many users are signing in. Try again in a moment.");
         }
         running.add(client);
     }

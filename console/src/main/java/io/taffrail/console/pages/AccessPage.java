@@ -3,7 +3,7 @@ package io.taffrail.console.pages;
 
 import io.taffrail.client.admin.Caller;
 import io.taffrail.client.admin.UserDescription;
-import io.taffrail.console.web.Parameters;
+import io.taffrail.console.web.HttpParameters;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.User;
@@ -20,18 +20,20 @@ public final class AccessPage {
 
     private AccessPage() {}
 
-    static void show(Visit visit) throws IOException {
-        Parameters query = visit.query();
-        Caller caller = visit.need(visit.monitor().caller(), Visit.USUAL);
-        Part<AccessPolicy> policy = visit.want(visit.monitor().access(), Duration.ofSeconds(5));
+    static void show(ConsolePageRequest visit) throws IOException {
+        HttpParameters query = visit.query();
+        Caller caller = visit.need(visit.monitor().caller(), ConsolePageRequest.USUAL);
+        PageSection<AccessPolicy> policy =
+                visit.want(visit.monitor().access(), Duration.ofSeconds(5));
         AccessPolicy known = policy.value().orElse(AccessPolicy.EMPTY);
-        Part<List<UserDescription>> listed =
+        PageSection<List<UserDescription>> listed =
                 visit.want(visit.monitor().users(), Duration.ofSeconds(5));
-        Paged<UserDescription> users =
-                Paged.of(
+        ConsoleListPage<UserDescription> users =
+                ConsoleListPage.of(
                         listed.value().orElse(List.of()).stream()
                                 .filter(user ->
-                                        Paged.matches(query, User.principalOf(user.name()).text()))
+                                        ConsoleListPage.matches(
+                                                query, User.principalOf(user.name()).text()))
                                 .toList(),
                         query,
                         ROWS);
@@ -54,16 +56,18 @@ public final class AccessPage {
                 "absence",
                 policy.value().isPresent() ? "" : policy.absence(),
                 "rules",
-                Paged.of(
+                ConsoleListPage.of(
                         known.rules().stream()
-                                .filter(rule -> Paged.matches(query, rule.toString()))
+                                .filter(rule -> ConsoleListPage.matches(query, rule.toString()))
                                 .toList(),
                         query,
                         ROWS),
                 "quotas",
-                Paged.of(
+                ConsoleListPage.of(
                         known.quotas().stream()
-                                .filter(quota -> Paged.matches(query, quota.principal().toString()))
+                                .filter(quota ->
+                                        ConsoleListPage.matches(
+                                                query, quota.principal().toString()))
                                 .toList(),
                         query,
                         ROWS));

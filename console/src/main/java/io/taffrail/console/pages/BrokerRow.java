@@ -19,7 +19,7 @@ public record BrokerRow(BrokerSummary summary, Optional<BrokerDescription> detai
 
     public String state() {
         if (summary.state() != BrokerSummary.State.ACTIVE) {
-            return Format.word(summary.state());
+            return ConsoleFormat.word(summary.state());
         }
         if (isSilent()) {
             return "no answer";

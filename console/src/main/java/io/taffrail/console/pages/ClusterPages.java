@@ -3,8 +3,8 @@ package io.taffrail.console.pages;
 
 import io.taffrail.client.admin.BrokerDescription;
 import io.taffrail.client.admin.ClusterDescription;
-import io.taffrail.console.live.Monitor;
-import io.taffrail.console.live.Placement;
+import io.taffrail.console.live.ConsoleClusterCache;
+import io.taffrail.console.live.ConsolePartitionMap;
 import io.taffrail.model.cluster.TopicEntry;
 import java.io.IOException;
 import java.time.Duration;
@@ -18,19 +18,21 @@ final class ClusterPages {
 
     private ClusterPages() {}
 
-    static void cluster(Visit visit) throws IOException {
-        Monitor monitor = visit.monitor();
+    static void cluster(ConsolePageRequest visit) throws IOException {
+        ConsoleClusterCache monitor = visit.monitor();
         // All questions leave before the page waits for the first answer.
-        monitor.health().refresh(Visit.QUICK);
-        monitor.quorum().refresh(Visit.QUICK);
-        monitor.topics().refresh(Visit.USUAL);
-        ClusterDescription cluster = visit.need(monitor.cluster(), Visit.QUICK);
-        cluster.brokers().forEach(broker -> monitor.broker(broker.brokerId()).refresh(Visit.QUICK));
-        List<Placement.Topic> topics =
+        monitor.health().refresh(ConsolePageRequest.QUICK);
+        monitor.quorum().refresh(ConsolePageRequest.QUICK);
+        monitor.topics().refresh(ConsolePageRequest.USUAL);
+        ClusterDescription cluster = visit.need(monitor.cluster(), ConsolePageRequest.QUICK);
+        cluster.brokers()
+                .forEach(broker ->
+                        monitor.broker(broker.brokerId()).refresh(ConsolePageRequest.QUICK));
+        List<ConsolePartitionMap.Topic> topics =
                 monitor.placement().topics().stream()
                         .sorted(
-                                Comparator.comparing(
-                                                (Placement.Topic topic) -> !topic.needsAttention())
+                                Comparator.comparing((ConsolePartitionMap.Topic topic) ->
+                                                !topic.needsAttention())
                                         .thenComparing(
                                                 topic -> TopicEntry.isInternal(topic.name())))
                         .toList();
@@ -39,7 +41,9 @@ final class ClusterPages {
                         .map(broker ->
                                 new BrokerRow(
                                         broker,
-                                        visit.want(monitor.broker(broker.brokerId()), Visit.QUICK)
+                                        visit.want(
+                                                        monitor.broker(broker.brokerId()),
+                                                        ConsolePageRequest.QUICK)
                                                 .value()))
                         .toList();
         visit.render(
@@ -47,20 +51,20 @@ final class ClusterPages {
                 "cluster",
                 cluster,
                 "health",
-                visit.want(monitor.health(), Visit.QUICK),
+                visit.want(monitor.health(), ConsolePageRequest.QUICK),
                 "quorum",
-                visit.want(monitor.quorum(), Visit.QUICK),
+                visit.want(monitor.quorum(), ConsolePageRequest.QUICK),
                 "brokers",
                 brokers,
                 "throughput",
                 monitor.throughput(),
                 "map",
-                Paged.of(topics, visit.query(), TOPICS_ON_THE_MAP));
+                ConsoleListPage.of(topics, visit.query(), TOPICS_ON_THE_MAP));
     }
 
-    static void broker(Visit visit) throws IOException {
+    static void broker(ConsolePageRequest visit) throws IOException {
         int id = visit.query().requiredInt("id");
-        BrokerDescription broker = visit.need(visit.monitor().broker(id), Visit.QUICK);
+        BrokerDescription broker = visit.need(visit.monitor().broker(id), ConsolePageRequest.QUICK);
         visit.render(
                 "broker",
                 "row",

@@ -15,9 +15,9 @@ import io.taffrail.client.admin.ResetPosition;
 import io.taffrail.client.admin.TaskName;
 import io.taffrail.client.admin.TransactionListing;
 import io.taffrail.client.admin.WriterListing;
-import io.taffrail.console.records.Losses;
-import io.taffrail.console.web.Parameters;
-import io.taffrail.console.web.Refusal;
+import io.taffrail.console.records.LossWarnings;
+import io.taffrail.console.web.ConsoleRequestException;
+import io.taffrail.console.web.HttpParameters;
 import io.taffrail.model.batch.WriterIds;
 import java.io.IOException;
 import java.time.Duration;
@@ -38,17 +38,17 @@ final class GroupPages {
 
     private GroupPages() {}
 
-    static void list(Visit visit) throws IOException {
+    static void list(ConsolePageRequest visit) throws IOException {
         visit.render(
                 "groups",
                 "groups",
-                page(visit.need(visit.monitor().groups(), Visit.USUAL), visit.query()),
+                page(visit.need(visit.monitor().groups(), ConsolePageRequest.USUAL), visit.query()),
                 "trends",
                 visit.monitor().trends());
     }
 
     /** Returns the groups that the query selects. */
-    static Paged<GroupLag> page(List<GroupLag> groups, Parameters query) {
+    static ConsoleListPage<GroupLag> page(List<GroupLag> groups, HttpParameters query) {
         Comparator<GroupLag> order =
                 switch (query.choice("sort", "name", "members", "lag", "time")) {
                     case "members" -> Comparator.comparingInt(lag -> lag.group().memberCount());
@@ -58,23 +58,25 @@ final class GroupPages {
                             Comparator.comparing(
                                     lag -> lag.group().groupId(), Comparator.reverseOrder());
                 };
-        return Paged.of(
+        return ConsoleListPage.of(
                 groups.stream()
-                        .filter(lag -> Paged.matches(query, lag.group().groupId()))
+                        .filter(lag -> ConsoleListPage.matches(query, lag.group().groupId()))
                         .sorted(order.reversed())
                         .toList(),
                 query,
                 ROWS);
     }
 
-    static void one(Visit visit) throws IOException {
+    static void one(ConsolePageRequest visit) throws IOException {
         visit.monitor().groups().refresh(Duration.ofSeconds(5)); // for the trend
         GroupDescription group =
-                visit.need(visit.monitor().group(visit.query().required("group")), Visit.USUAL);
+                visit.need(
+                        visit.monitor().group(visit.query().required("group")),
+                        ConsolePageRequest.USUAL);
         visit.render(
                 "group",
                 "view",
-                new GroupView(group),
+                new GroupPageSummary(group),
                 "expired",
                 visit.want(
                                 visit.monitor().expiredRecords(group.group().groupId()),
@@ -84,12 +86,13 @@ final class GroupPages {
                 "blockers",
                 blockers(visit, group),
                 "partitions",
-                Paged.of(group.partitions(), visit.query(), ROWS),
+                ConsoleListPage.of(group.partitions(), visit.query(), ROWS),
                 "trends",
                 visit.monitor().trends());
     }
 
-    private static List<OpenTransaction> blockers(Visit visit, GroupDescription group) {
+    private static List<OpenTransaction> blockers(
+            ConsolePageRequest visit, GroupDescription group) {
         Map<PartitionRef, Long> offsets = new HashMap<>();
         group.partitions().stream()
                 .filter(GroupProgress::hasOffset)
@@ -98,7 +101,8 @@ final class GroupPages {
     }
 
     /** Returns the oldest open transactions at which a reader with these offsets waits. */
-    static List<OpenTransaction> blockers(Visit visit, Map<PartitionRef, Long> offsets) {
+    static List<OpenTransaction> blockers(
+            ConsolePageRequest visit, Map<PartitionRef, Long> offsets) {
         return visit.want(visit.monitor().transactions(""), Duration.ofSeconds(5)).value().stream()
                 .flatMap(listing -> listing.transactions().stream())
                 .filter(open ->
@@ -110,26 +114,29 @@ final class GroupPages {
                 .toList();
     }
 
-    static void abort(Visit visit) throws IOException {
+    static void abort(ConsolePageRequest visit) throws IOException {
         String group = visit.query().required("group");
         TaffrailClient.await(
                 visit.admin()
                         .abortTransaction(
                                 group, WriterIds.parse(visit.query().required("writer"))));
-        visit.changed(Format.link("/groups/transactions", "group", group));
+        visit.changed(ConsoleFormat.link("/groups/transactions", "group", group));
     }
 
     /**
      * Shows open transactions. With a group, it shows only those of that group, and its writers.
      * They have their own page, because a group may have writers without members or positions.
      */
-    static void transactions(Visit visit) throws IOException {
+    static void transactions(ConsolePageRequest visit) throws IOException {
         String group = visit.query().raw("group");
-        TransactionListing listing = visit.need(visit.monitor().transactions(group), Visit.USUAL);
+        TransactionListing listing =
+                visit.need(visit.monitor().transactions(group), ConsolePageRequest.USUAL);
         Optional<WriterListing> writers =
                 group.isEmpty()
                         ? Optional.empty()
-                        : Optional.of(visit.need(visit.monitor().writers(group), Visit.USUAL));
+                        : Optional.of(
+                                visit.need(
+                                        visit.monitor().writers(group), ConsolePageRequest.USUAL));
         visit.render(
                 "transactions",
                 "group",
@@ -137,15 +144,15 @@ final class GroupPages {
                 "listing",
                 listing,
                 "transactions",
-                Paged.of(listing.transactions(), visit.query(), ROWS),
+                ConsoleListPage.of(listing.transactions(), visit.query(), ROWS),
                 "writers",
                 writers);
     }
 
     /** Shows what a reset would do, or does it if the user has confirmed that preview. */
-    static void reset(Visit visit) throws IOException {
+    static void reset(ConsolePageRequest visit) throws IOException {
         String group = visit.query().required("group");
-        Parameters form = visit.exchange().form();
+        HttpParameters form = visit.exchange().form();
         StartFrom to =
                 switch (form.choice("to", "oldest", "newest", "offset", "time")) {
                     case "newest" -> StartFrom.latest();
@@ -154,7 +161,7 @@ final class GroupPages {
                     default -> StartFrom.earliest();
                 };
         if (form.has("partition") && !form.has("topic")) {
-            throw Refusal.invalid("Choose the topic of the partition.");
+            throw ConsoleRequestException.invalid("Choose the topic of the partition.");
         }
         GroupReset reset =
                 GroupReset.to(group, to)
@@ -168,7 +175,7 @@ final class GroupPages {
                         : TaffrailClient.await(visit.admin().resetGroup(reset));
         if (!reset.validateOnly()
                 && positions.stream().allMatch(position -> position.error().isEmpty())) {
-            visit.changed(Format.link("/group", "group", group));
+            visit.changed(ConsoleFormat.link("/group", "group", group));
             return;
         }
         visit.render(
@@ -186,7 +193,8 @@ final class GroupPages {
      *
      * @param places such as {@code orders/0/40 orders/1/7}
      */
-    private static List<ResetPosition> resetAsPreviewed(Visit visit, String group, String places) {
+    private static List<ResetPosition> resetAsPreviewed(
+            ConsolePageRequest visit, String group, String places) {
         Map<GroupReset, List<Integer>> resets = new LinkedHashMap<>();
         for (String text : Splitter.on(' ').split(places)) {
             TaskName place = TaskName.parse(text);
@@ -219,12 +227,12 @@ final class GroupPages {
         return positions;
     }
 
-    static void delete(Visit visit) throws IOException {
+    static void delete(ConsolePageRequest visit) throws IOException {
         String group = visit.query().required("group");
-        if (!visit.confirmsDeletion(group, () -> Losses.ofGroup(visit.admin(), group, ""))) {
+        if (!visit.confirmsDeletion(group, () -> LossWarnings.ofGroup(visit.admin(), group, ""))) {
             return;
         }
         TaffrailClient.await(visit.admin().deleteGroup(group));
-        visit.changed(Format.link("/groups"));
+        visit.changed(ConsoleFormat.link("/groups"));
     }
 }

@@ -4,8 +4,8 @@ package io.taffrail.console.pages;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.console.values.QueueSetting;
-import io.taffrail.console.web.Parameters;
-import io.taffrail.console.web.Refusal;
+import io.taffrail.console.web.ConsoleRequestException;
+import io.taffrail.console.web.HttpParameters;
 import java.util.List;
 
 /** Form that creates a queue. Its values are written as for {@code taffrail queue create}. */
@@ -27,7 +27,7 @@ public record QueueForm(String queue, QueueSettings settings, StartFrom start) {
                     new Field(QueueSetting.DELAY, "Delay", "0"),
                     new Field(QueueSetting.MAX_OPEN, "Open tasks per partition", "10000"));
 
-    static QueueForm read(Parameters form) {
+    static QueueForm read(HttpParameters form) {
         String queue = form.required("name").strip();
         QueueSettings settings =
                 QueueSettings.of(form.required("topic").strip())
@@ -47,7 +47,7 @@ public record QueueForm(String queue, QueueSettings settings, StartFrom start) {
         try {
             return field.setting().parse(text).apply(settings);
         } catch (IllegalArgumentException e) {
-            throw Refusal.invalid(
+            throw ConsoleRequestException.invalid(
                     "%s is '%s', but must be %s.".formatted(field.label(), text, e.getMessage()));
         }
     }

@@ -9,15 +9,15 @@ import io.taffrail.client.admin.QueueDescription;
 import io.taffrail.client.admin.TaskDescription;
 import io.taffrail.client.admin.TaskName;
 import io.taffrail.client.admin.TaskState;
-import io.taffrail.console.live.Reading;
+import io.taffrail.console.live.CachedAdminQuery;
 import io.taffrail.console.records.DeadLetterRow;
-import io.taffrail.console.records.Losses;
-import io.taffrail.console.records.Range;
-import io.taffrail.console.records.RangeReader;
-import io.taffrail.console.values.Decoder;
-import io.taffrail.console.values.Form;
+import io.taffrail.console.records.LossWarnings;
+import io.taffrail.console.records.OffsetRangeReader;
+import io.taffrail.console.records.PartitionOffsetRange;
+import io.taffrail.console.values.PayloadDecoder;
+import io.taffrail.console.values.PayloadFormat;
 import io.taffrail.console.values.QueueRate;
-import io.taffrail.console.web.Refusal;
+import io.taffrail.console.web.ConsoleRequestException;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -35,17 +35,19 @@ final class QueuePages {
 
     private QueuePages() {}
 
-    static void list(Visit visit) throws IOException {
+    static void list(ConsolePageRequest visit) throws IOException {
         List<QueueDescription> queues =
-                visit.need(visit.monitor().queues(), Visit.USUAL).stream()
-                        .filter(queue -> Paged.matches(visit.query(), queue.queue()))
+                visit.need(visit.monitor().queues(), ConsolePageRequest.USUAL).stream()
+                        .filter(queue -> ConsoleListPage.matches(visit.query(), queue.queue()))
                         .toList();
-        visit.render("queues", "queues", Paged.of(queues, visit.query(), ROWS));
+        visit.render("queues", "queues", ConsoleListPage.of(queues, visit.query(), ROWS));
     }
 
-    static void one(Visit visit) throws IOException {
+    static void one(ConsolePageRequest visit) throws IOException {
         QueueDescription queue =
-                visit.need(visit.monitor().queue(visit.query().required("queue")), Visit.USUAL);
+                visit.need(
+                        visit.monitor().queue(visit.query().required("queue")),
+                        ConsolePageRequest.USUAL);
         // A queue reads only for its workers, so the end counts, and not its cursor.
         Map<PartitionRef, Long> ends = new HashMap<>();
         queue.partitions().forEach(each -> ends.put(each.partition(), Long.MAX_VALUE));
@@ -56,22 +58,24 @@ final class QueuePages {
                 "blockers",
                 GroupPages.blockers(visit, ends),
                 "partitions",
-                Paged.of(queue.partitions(), visit.query(), ROWS));
+                ConsoleListPage.of(queue.partitions(), visit.query(), ROWS));
     }
 
     /**
      * Shows the newest dead letters that no redrive has covered. They are a part of their own,
      * because the page renews its figures each second.
      */
-    static void deadLetters(Visit visit) throws IOException {
+    static void deadLetters(ConsolePageRequest visit) throws IOException {
         QueueDescription queue =
                 TaffrailClient.await(visit.admin().describeQueue(visit.query().required("queue")));
         String topic = queue.settings().deadTopic();
-        Decoder values =
-                new Decoder(Form.AUTO, visit.frame().types().ofValues(queue.settings().topic()));
+        PayloadDecoder values =
+                new PayloadDecoder(
+                        PayloadFormat.AUTO,
+                        visit.frame().types().ofValues(queue.settings().topic()));
         List<DeadLetterRow> rows = new ArrayList<>();
-        try (RangeReader reader =
-                new RangeReader(
+        try (OffsetRangeReader reader =
+                new OffsetRangeReader(
                         visit.session().client(),
                         ConsumerSettings.OutOfRangePolicy.NEAREST,
                         () -> {})) {
@@ -93,7 +97,7 @@ final class QueuePages {
 
     /** Leaves out the letters that were discarded, or redriven singly. */
     private static List<DeadLetterRow> stillDead(
-            Visit visit, QueueDescription queue, List<DeadLetterRow> rows) {
+            ConsolePageRequest visit, QueueDescription queue, List<DeadLetterRow> rows) {
         PartitionRef partition = PartitionRef.of(queue.settings().deadTopic(), 0);
         try {
             List<TaskDescription> jobs =
@@ -110,7 +114,7 @@ final class QueuePages {
                     .mapToObj(rows::get)
                     .toList();
         } catch (TaffrailException e) {
-            if (Reading.isOutage(e)) {
+            if (CachedAdminQuery.isOutage(e)) {
                 throw e;
             }
             return rows; // as for a user who may read only the dead topic
@@ -118,7 +122,7 @@ final class QueuePages {
     }
 
     /** Returns the end of the dead topic's first partition, to which the broker appends. */
-    private static Optional<Range> newest(QueueDescription queue) {
+    private static Optional<PartitionOffsetRange> newest(QueueDescription queue) {
         return queue.partitions().stream()
                 .filter(each -> each.redriveOffset().isPresent())
                 .findFirst()
@@ -126,21 +130,21 @@ final class QueuePages {
                     long end =
                             dead.endOffset()
                                     .orElseThrow(() ->
-                                            new Refusal(
+                                            new ConsoleRequestException(
                                                     503,
                                                     "The leader of the dead topic does not answer."));
-                    return new Range(
+                    return new PartitionOffsetRange(
                             dead.partition(),
                             Math.max(dead.redriveOffset().getAsLong(), end - DEAD_LETTERS),
                             end);
                 });
     }
 
-    static void create(Visit visit) throws IOException {
+    static void create(ConsolePageRequest visit) throws IOException {
         QueueForm form = QueueForm.read(visit.exchange().form());
         // The brokers accept a queue that exists with the same settings, but ignore the start.
         if (exists(visit, form.queue())) {
-            throw new Refusal(
+            throw new ConsoleRequestException(
                     409,
                     "The queue '%s' exists already. Nothing was changed.".formatted(form.queue()));
         }
@@ -160,43 +164,44 @@ final class QueuePages {
         } catch (TaffrailException e) {
             throw e.field().isEmpty()
                     ? e
-                    : Refusal.invalid(Format.sentence(QueueForm.withLabels(e.getMessage())));
+                    : ConsoleRequestException.invalid(
+                            ConsoleFormat.sentence(QueueForm.withLabels(e.getMessage())));
         }
-        visit.changed(Format.link("/queue", "queue", form.queue()));
+        visit.changed(ConsoleFormat.link("/queue", "queue", form.queue()));
     }
 
-    private static boolean hasRecords(Visit visit, String topic) {
+    private static boolean hasRecords(ConsolePageRequest visit, String topic) {
         return TaffrailClient.await(visit.admin().listTopicStatistics(topic, false)).stream()
                 .anyMatch(each -> each.topic().topic().equals(topic) && each.sizeBytes() > 0);
     }
 
-    private static boolean exists(Visit visit, String queue) {
+    private static boolean exists(ConsolePageRequest visit, String queue) {
         try {
             TaffrailClient.await(visit.admin().describeQueue(queue));
             return true;
         } catch (TaffrailException e) {
-            if (Reading.isOutage(e)) {
+            if (CachedAdminQuery.isOutage(e)) {
                 throw e;
             }
             return false; // the creation explains a wrong name or a missing permission
         }
     }
 
-    static void redrive(Visit visit) throws IOException {
+    static void redrive(ConsolePageRequest visit) throws IOException {
         String queue = visit.query().required("queue");
         long count = TaffrailClient.await(visit.admin().redriveQueue(queue));
-        visit.changed(Format.link("/queue", "queue", queue, "redriven", count));
+        visit.changed(ConsoleFormat.link("/queue", "queue", queue, "redriven", count));
     }
 
-    static void pause(Visit visit) throws IOException {
+    static void pause(ConsolePageRequest visit) throws IOException {
         change(visit, visit.admin()::pauseQueue);
     }
 
-    static void resume(Visit visit) throws IOException {
+    static void resume(ConsolePageRequest visit) throws IOException {
         change(visit, visit.admin()::resumeQueue);
     }
 
-    static void limit(Visit visit) throws IOException {
+    static void limit(ConsolePageRequest visit) throws IOException {
         double perSecond = rate(visit.exchange().form().text("rate"));
         change(visit, queue -> visit.admin().limitQueue(queue, perSecond));
     }
@@ -205,23 +210,24 @@ final class QueuePages {
         try {
             return QueueRate.parse(text);
         } catch (IllegalArgumentException e) {
-            throw Refusal.invalid(Format.sentence(e.getMessage()));
+            throw ConsoleRequestException.invalid(ConsoleFormat.sentence(e.getMessage()));
         }
     }
 
-    private static void change(Visit visit, Function<String, CompletableFuture<?>> call)
+    private static void change(
+            ConsolePageRequest visit, Function<String, CompletableFuture<?>> call)
             throws IOException {
         String queue = visit.query().required("queue");
         TaffrailClient.await(call.apply(queue));
-        visit.changed(Format.link("/queue", "queue", queue));
+        visit.changed(ConsoleFormat.link("/queue", "queue", queue));
     }
 
-    static void delete(Visit visit) throws IOException {
+    static void delete(ConsolePageRequest visit) throws IOException {
         String queue = visit.query().required("queue");
-        if (!visit.confirmsDeletion(queue, () -> Losses.ofQueue(visit.admin(), queue))) {
+        if (!visit.confirmsDeletion(queue, () -> LossWarnings.ofQueue(visit.admin(), queue))) {
             return;
         }
         TaffrailClient.await(visit.admin().deleteQueue(queue));
-        visit.changed(Format.link("/queues"));
+        visit.changed(ConsoleFormat.link("/queues"));
     }
 }

@@ -9,10 +9,10 @@ import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.console.records.RecordQuery;
 import io.taffrail.console.values.MessageType;
-import io.taffrail.console.values.MisfitException;
+import io.taffrail.console.values.PayloadFormatException;
 import io.taffrail.console.values.TopicTypes;
-import io.taffrail.console.web.Parameters;
-import io.taffrail.console.web.Refusal;
+import io.taffrail.console.web.ConsoleRequestException;
+import io.taffrail.console.web.HttpParameters;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.Map;
@@ -24,16 +24,17 @@ final class RecordPages {
 
     private RecordPages() {}
 
-    static void list(Visit visit) throws IOException {
+    static void list(ConsolePageRequest visit) throws IOException {
         RecordQuery records = visit.records(visit.query());
         visit.render("records", "topic", TopicPages.topic(visit), "records", records);
     }
 
-    static void send(Visit visit) throws IOException {
-        Parameters form = visit.exchange().form();
+    static void send(ConsolePageRequest visit) throws IOException {
+        HttpParameters form = visit.exchange().form();
         String topic = visit.query().required("topic");
         if (form.has("tombstone") && !form.raw("value").isEmpty()) {
-            throw Refusal.invalid("A tombstone has no value. Empty the value, or clear the box.");
+            throw ConsoleRequestException.invalid(
+                    "A tombstone has no value. Empty the value, or clear the box.");
         }
         TopicTypes types = visit.frame().types();
         ProducerRecord record =
@@ -56,25 +57,26 @@ final class RecordPages {
             visit.render("part/sent", "stored", producer.sendAndWait(record));
         } catch (TaffrailException e) {
             throw e.maybeStored()
-                    ? new Refusal(
+                    ? new ConsoleRequestException(
                             503,
-                            Format.sentence(e.getMessage())
+                            ConsoleFormat.sentence(e.getMessage())
                                     + " The record may be stored nevertheless.")
                     : e;
         }
     }
 
-    private static byte[] bytes(Parameters form, String field, Optional<MessageType> type) {
+    private static byte[] bytes(HttpParameters form, String field, Optional<MessageType> type) {
         if (form.has(field + "Type")
                 && !type.map(MessageType::name).orElse("").equals(form.text(field + "Type"))) {
-            throw Refusal.invalid(
+            throw ConsoleRequestException.invalid(
                     "The console's type for the " + field + " has changed. Load the page again.");
         }
         byte[] text = form.raw(field).replace("\r\n", "\n").getBytes(UTF_8); // browsers add the CR
         try {
             return type.isPresent() ? type.get().fromJson(text) : text;
-        } catch (MisfitException e) {
-            throw Refusal.invalid(Format.sentence("the " + field + " is " + e.getMessage()));
+        } catch (PayloadFormatException e) {
+            throw ConsoleRequestException.invalid(
+                    ConsoleFormat.sentence("the " + field + " is " + e.getMessage()));
         }
     }
 }

@@ -6,17 +6,17 @@ import io.taffrail.client.ConsumerSettings.OutOfRangePolicy;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.TopicDescription;
-import io.taffrail.console.records.Range;
-import io.taffrail.console.records.RangeReader;
+import io.taffrail.console.records.OffsetRangeReader;
+import io.taffrail.console.records.PartitionOffsetRange;
 import io.taffrail.console.records.RecordExport;
 import io.taffrail.console.records.RecordQuery;
 import io.taffrail.console.records.RecordRow;
 import io.taffrail.console.records.RecordScan;
 import io.taffrail.console.records.RecordTail;
-import io.taffrail.console.records.Selection;
-import io.taffrail.console.web.Events;
-import io.taffrail.console.web.Parameters;
-import io.taffrail.console.web.Refusal;
+import io.taffrail.console.records.SelectedOffsets;
+import io.taffrail.console.web.ConsoleRequestException;
+import io.taffrail.console.web.HttpParameters;
+import io.taffrail.console.web.ServerSentEvents;
 import io.taffrail.model.BudgetWarning;
 import java.io.IOException;
 import java.time.Duration;
@@ -57,7 +57,7 @@ final class RecordStreams {
 
     private void limited(Work work) throws IOException {
         if (!places.tryAcquire()) {
-            throw new Refusal(
+            throw new ConsoleRequestException(
                     429,
                     "This console already runs "
                             + AT_ONCE
@@ -76,16 +76,16 @@ final class RecordStreams {
      * Sends a search or a tail as events. A failure is an event too, because browsers hide the body
      * of an error.
      */
-    void events(Visit visit) throws IOException {
-        try (Events events = new Events(visit.exchange())) {
+    void events(ConsolePageRequest visit) throws IOException {
+        try (ServerSentEvents events = new ServerSentEvents(visit.exchange())) {
             try {
                 RecordQuery query = visit.records(visit.query());
                 limited(
                         query.from() == RecordQuery.From.LIVE
                                 ? () -> tail(visit, query, events)
                                 : () -> new Search(visit, query, events).run());
-            } catch (Refusal | TaffrailException | IllegalArgumentException e) {
-                Refusal refusal = Failures.explain(e);
+            } catch (ConsoleRequestException | TaffrailException | IllegalArgumentException e) {
+                ConsoleRequestException refusal = ConsoleErrorTranslator.explain(e);
                 events.send(
                         switch (refusal.status()) {
                             case 403 -> "denied";
@@ -99,13 +99,15 @@ final class RecordStreams {
         }
     }
 
-    private static void tail(Visit visit, RecordQuery query, Events events) throws IOException {
+    private static void tail(ConsolePageRequest visit, RecordQuery query, ServerSentEvents events)
+            throws IOException {
         TopicDescription topic =
                 TaffrailClient.await(visit.admin().describeTopic(query.topic(), true));
-        Parameters earlier = visit.query();
+        HttpParameters earlier = visit.query();
         boolean continues = earlier.has("topicId");
         if (continues && !earlier.text("topicId").equals(topic.topicId().toString())) {
-            throw new Refusal(404, "The topic was deleted and created again. Load the page again.");
+            throw new ConsoleRequestException(
+                    404, "The topic was deleted and created again. Load the page again.");
         }
         try (RecordTail tail =
                 new RecordTail(visit.session().client(), visit.session().monitor(), topic, query)) {
@@ -131,37 +133,40 @@ final class RecordStreams {
 
     private static String status(RecordTail tail, long matched, long skipped) {
         return tail.failure()
-                .map(why -> Format.sentence(why.getMessage()) + " Trying again…")
+                .map(why -> ConsoleFormat.sentence(why.getMessage()) + " Trying again…")
                 .orElse(
-                        Format.count(matched, "new record")
+                        ConsoleFormat.count(matched, "new record")
                                 + (skipped == 0
                                         ? ""
                                         : ", of which "
-                                                + Format.count(skipped)
+                                                + ConsoleFormat.count(skipped)
                                                 + " came too fast to show")
-                                + (tail.held().isEmpty() ? "" : ". " + Format.held(tail.held())));
+                                + (tail.held().isEmpty()
+                                        ? ""
+                                        : ". " + ConsoleFormat.held(tail.held())));
     }
 
-    private static String rows(Visit visit, List<RecordRow> rows) {
-        return Templates.render("part/recordRows", Map.of("query", visit.query(), "rows", rows));
+    private static String rows(ConsolePageRequest visit, List<RecordRow> rows) {
+        return ConsoleTemplates.render(
+                "part/recordRows", Map.of("query", visit.query(), "rows", rows));
     }
 
     /** Scan that reports its progress and its matches so far. */
     private static final class Search {
-        private final Visit visit;
+        private final ConsolePageRequest visit;
 
-        private final Events events;
-        private final Selection selection;
+        private final ServerSentEvents events;
+        private final SelectedOffsets selection;
         private final RecordScan scan;
         private final boolean backwards;
         private List<RecordRow> sent = List.of();
         private long reportedNanos = System.nanoTime();
 
-        Search(Visit visit, RecordQuery query, Events events) {
+        Search(ConsolePageRequest visit, RecordQuery query, ServerSentEvents events) {
             this.visit = visit;
 
             this.events = events;
-            this.selection = Selection.of(visit.admin(), query).readable(visit.admin());
+            this.selection = SelectedOffsets.of(visit.admin(), query).readable(visit.admin());
             this.backwards = query.from() == RecordQuery.From.NEWEST;
             this.scan =
                     new RecordScan(
@@ -173,8 +178,8 @@ final class RecordStreams {
         }
 
         void run() throws IOException {
-            try (RangeReader reader =
-                    new RangeReader(
+            try (OffsetRangeReader reader =
+                    new OffsetRangeReader(
                             visit.session().client(),
                             OutOfRangePolicy.NEAREST,
                             this::reportIfDue)) {
@@ -192,7 +197,7 @@ final class RecordStreams {
                             .collect(Collectors.joining("."));
             events.send(
                     "end",
-                    Templates.render(
+                    ConsoleTemplates.render(
                             "part/recordsEnd",
                             Map.of(
                                     "found",
@@ -227,14 +232,14 @@ final class RecordStreams {
                     Double.toString((double) scan.scanned() / Math.max(1, scan.atMost())));
             String all =
                     (scan.scanned() < scan.atMost() ? "up to " : "")
-                            + Format.count(scan.atMost(), "record");
+                            + ConsoleFormat.count(scan.atMost(), "record");
             events.send(
                     "status",
                     visit.query().raw("q").isEmpty()
-                            ? "%s of %s".formatted(Format.count(sent.size()), all)
+                            ? "%s of %s".formatted(ConsoleFormat.count(sent.size()), all)
                             : "Searched %s of %s, found %s%d"
                                     .formatted(
-                                            Format.count(scan.scanned()),
+                                            ConsoleFormat.count(scan.scanned()),
                                             all,
                                             scan.hasFurtherMatches() ? "more than " : "",
                                             sent.size()));
@@ -243,32 +248,34 @@ final class RecordStreams {
     }
 
     /** Sends all matches from the start of the query on, those of each partition in order. */
-    void download(Visit visit) throws IOException {
+    void download(ConsolePageRequest visit) throws IOException {
         RecordQuery query = visit.records(visit.query().with("cursor", ""));
-        limited(() -> new Download(visit, query, export).send());
+        limited(() -> new RecordDownload(visit, query, export).send());
     }
 
-    void one(Visit visit) throws IOException {
-        Parameters query = visit.query();
+    void one(ConsolePageRequest visit) throws IOException {
+        HttpParameters query = visit.query();
         RecordQuery wanted =
                 visit.records(
                         query.with("from", "offset")
                                 .with("partition", query.requiredInt("partition")));
         List<ConsumerRecord> found = new ArrayList<>();
         limited(() -> {
-            Selection selection = Selection.of(visit.admin(), wanted).readable(visit.admin());
+            SelectedOffsets selection =
+                    SelectedOffsets.of(visit.admin(), wanted).readable(visit.admin());
             if (selection.ranges().isEmpty()) {
-                throw new Refusal(503, "The partition does not answer.");
+                throw new ConsoleRequestException(503, "The partition does not answer.");
             }
-            Range from = selection.ranges().get(0);
+            PartitionOffsetRange from = selection.ranges().get(0);
             if (from.size() == 0 && !selection.held().isEmpty()) {
-                throw new Refusal(409, Format.held(selection.held()));
+                throw new ConsoleRequestException(409, ConsoleFormat.held(selection.held()));
             }
-            try (RangeReader reader =
-                    new RangeReader(visit.session().client(), OutOfRangePolicy.NEAREST, () -> {})) {
+            try (OffsetRangeReader reader =
+                    new OffsetRangeReader(
+                            visit.session().client(), OutOfRangePolicy.NEAREST, () -> {})) {
                 reader.read(
                         List.of(
-                                new Range(
+                                new PartitionOffsetRange(
                                         from.partition(),
                                         from.from(),
                                         Math.min(from.to(), wanted.at() + 1))),
@@ -276,7 +283,7 @@ final class RecordStreams {
             }
         });
         if (found.isEmpty()) {
-            throw new Refusal(
+            throw new ConsoleRequestException(
                     404,
                     "The partition has no record at this offset. It is not written yet, was aborted or ends a transaction, or retention or compaction has removed it.");
         }
@@ -287,6 +294,6 @@ final class RecordStreams {
                 "decoders",
                 wanted.decoders(),
                 "queues",
-                visit.want(visit.monitor().queues(), Visit.USUAL));
+                visit.want(visit.monitor().queues(), ConsolePageRequest.USUAL));
     }
 }

@@ -2,7 +2,7 @@
 package io.taffrail.console.pages;
 
 import io.taffrail.client.admin.PartitionDescription;
-import io.taffrail.console.live.Placement;
+import io.taffrail.console.live.ConsolePartitionMap;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -33,7 +33,8 @@ public record ReplicaMark(int partition, String role) {
         return held.stream()
                 .sorted(
                         Comparator.comparing(partition ->
-                                held.size() > SHOWN && !Placement.needsAttention(partition)))
+                                held.size() > SHOWN
+                                        && !ConsolePartitionMap.needsAttention(partition)))
                 .map(partition -> of(brokerId, partition))
                 .toList();
     }

@@ -13,16 +13,16 @@ public record TierFigures(String remoteSize, String uploadLag) {
         List<PartitionTier> tiers =
                 partitions.stream().flatMap(each -> each.tier().stream()).toList();
         if (tiers.isEmpty()) {
-            return new TierFigures(Format.UNKNOWN, Format.UNKNOWN);
+            return new TierFigures(ConsoleFormat.UNKNOWN, ConsoleFormat.UNKNOWN);
         }
         String sign = tiers.size() < partitions.size() ? "≥ " : "";
         return new TierFigures(
                 sign
-                        + Format.bytes(
+                        + ConsoleFormat.bytes(
                                 (double)
                                         tiers.stream().mapToLong(PartitionTier::remoteBytes).sum()),
                 sign
-                        + Format.duration(
+                        + ConsoleFormat.duration(
                                 tiers.stream()
                                         .map(PartitionTier::uploadLag)
                                         .max(Comparator.naturalOrder())

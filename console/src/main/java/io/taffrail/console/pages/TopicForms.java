@@ -6,13 +6,13 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.NewTopic;
-import io.taffrail.console.records.Forecast;
-import io.taffrail.console.records.Losses;
-import io.taffrail.console.records.Range;
+import io.taffrail.console.records.LossWarnings;
+import io.taffrail.console.records.PartitionOffsetRange;
 import io.taffrail.console.records.RecordQuery;
-import io.taffrail.console.records.Selection;
-import io.taffrail.console.web.Parameters;
-import io.taffrail.console.web.Refusal;
+import io.taffrail.console.records.RetentionLossForecast;
+import io.taffrail.console.records.SelectedOffsets;
+import io.taffrail.console.web.ConsoleRequestException;
+import io.taffrail.console.web.HttpParameters;
 import io.taffrail.model.config.Quantity;
 import java.io.IOException;
 import java.time.Instant;
@@ -35,8 +35,8 @@ final class TopicForms {
 
     private TopicForms() {}
 
-    static void create(Visit visit) throws IOException {
-        Parameters form = visit.exchange().form();
+    static void create(ConsolePageRequest visit) throws IOException {
+        HttpParameters form = visit.exchange().form();
         Map<String, String> settings = new TreeMap<>();
         pairs(form, "settings")
                 .forEach(
@@ -50,23 +50,23 @@ final class TopicForms {
                         List.of(),
                         false);
         TaffrailClient.await(visit.admin().createTopic(topic));
-        visit.changed(Format.link("/topic", "topic", topic.topic()));
+        visit.changed(ConsoleFormat.link("/topic", "topic", topic.topic()));
     }
 
-    private static OptionalInt positive(Parameters form, String name) {
+    private static OptionalInt positive(HttpParameters form, String name) {
         if (form.optionalInt(name).equals(OptionalInt.of(0))) {
-            throw Refusal.invalid("The number of " + name + " must be at least 1.");
+            throw ConsoleRequestException.invalid("The number of " + name + " must be at least 1.");
         }
         return form.optionalInt(name);
     }
 
     /** Reads a field with lines of the form name=value. */
-    static List<Map.Entry<String, String>> pairs(Parameters form, String field) {
+    static List<Map.Entry<String, String>> pairs(HttpParameters form, String field) {
         List<Map.Entry<String, String>> pairs = new ArrayList<>();
         for (String line : form.raw(field).lines().filter(each -> !each.isBlank()).toList()) {
             String[] parts = line.split("=", 2);
             if (parts.length < 2 || parts[0].isBlank()) {
-                throw Refusal.invalid(
+                throw ConsoleRequestException.invalid(
                         "Expected name=value in each line of the %s, found '%s'."
                                 .formatted(field, line));
             }
@@ -79,15 +79,15 @@ final class TopicForms {
         try {
             return Quantity.plain(setting, value);
         } catch (IllegalArgumentException e) {
-            throw Refusal.invalid(
+            throw ConsoleRequestException.invalid(
                     "%s is '%s', but must be %s.".formatted(setting, value, e.getMessage()));
         }
     }
 
     /** Sends only what the user has edited, so that the changes of others stay. */
-    static void alter(Visit visit) throws IOException {
+    static void alter(ConsolePageRequest visit) throws IOException {
         String topic = topicOf(visit);
-        Parameters form = visit.exchange().form();
+        HttpParameters form = visit.exchange().form();
         Map<String, String> set = new TreeMap<>();
         Set<String> unset = new TreeSet<>();
         for (String field : form.values().keySet()) {
@@ -102,23 +102,23 @@ final class TopicForms {
             }
         }
         if (set.isEmpty() && unset.isEmpty()) {
-            throw Refusal.invalid("No value was changed.");
+            throw ConsoleRequestException.invalid("No value was changed.");
         }
-        Optional<Forecast> forecast =
+        Optional<RetentionLossForecast> forecast =
                 visit.wantsPreview()
-                        ? Forecast.of(visit.session().client(), topic, set, unset)
+                        ? RetentionLossForecast.of(visit.session().client(), topic, set, unset)
                         : Optional.empty();
         if (forecast.isPresent()) {
             visit.ask(forecast.get().sentences(), "Save all the same", "yes");
             return;
         }
         TaffrailClient.await(visit.admin().alterTopicConfig(topic, set, unset));
-        visit.changed(Format.link("/topic/settings", "topic", topic, "saved", "1"));
+        visit.changed(ConsoleFormat.link("/topic/settings", "topic", topic, "saved", "1"));
     }
 
-    static void addPartitions(Visit visit) throws IOException {
+    static void addPartitions(ConsolePageRequest visit) throws IOException {
         String topic = topicOf(visit);
-        Parameters form = visit.exchange().form();
+        HttpParameters form = visit.exchange().form();
         int partitions = form.requiredInt("partitions");
         try {
             TaffrailClient.await(
@@ -135,23 +135,27 @@ final class TopicForms {
                     "yes");
             return;
         }
-        visit.changed(Format.link("/topic", "topic", topic));
+        visit.changed(ConsoleFormat.link("/topic", "topic", topic));
     }
 
-    static void trim(Visit visit) throws IOException {
+    static void trim(ConsolePageRequest visit) throws IOException {
         String topic = topicOf(visit);
-        Parameters form = visit.exchange().form();
-        Visit.requireName(form, topic);
-        List<Range> doomed = toTrim(visit, form.with("topic", topic));
+        HttpParameters form = visit.exchange().form();
+        ConsolePageRequest.requireName(form, topic);
+        List<PartitionOffsetRange> doomed = toTrim(visit, form.with("topic", topic));
         if (visit.wantsPreview()) {
-            List<Range> held =
-                    new Selection(doomed, List.of(), List.of()).readable(visit.admin()).held();
+            List<PartitionOffsetRange> held =
+                    new SelectedOffsets(doomed, List.of(), List.of())
+                            .readable(visit.admin())
+                            .held();
             if (!held.isEmpty()) {
-                throw new Refusal(409, Format.held(held) + " Nor can they be deleted.");
+                throw new ConsoleRequestException(
+                        409, ConsoleFormat.held(held) + " Nor can they be deleted.");
             }
-            List<String> losses = Losses.ofTrim(visit.admin(), topic, ends(doomed));
+            List<String> losses = LossWarnings.ofTrim(visit.admin(), topic, ends(doomed));
             if (losses.isEmpty()) {
-                throw Refusal.invalid("There is no such record. Nothing was deleted.");
+                throw ConsoleRequestException.invalid(
+                        "There is no such record. Nothing was deleted.");
             }
             visit.ask(
                     losses,
@@ -162,23 +166,25 @@ final class TopicForms {
             return;
         }
         deleteRecords(visit, doomed);
-        visit.changed(Format.link("/topic", "topic", topic));
+        visit.changed(ConsoleFormat.link("/topic", "topic", topic));
     }
 
     /** Returns the offsets to delete. After a preview, they end no later than it said. */
-    private static List<Range> toTrim(Visit visit, Parameters form) {
+    private static List<PartitionOffsetRange> toTrim(
+            ConsolePageRequest visit, HttpParameters form) {
         form.required("from"); // a default would delete records that the user has not chosen
         String from = form.choice("from", "time", "offset", "newest");
         if (from.equals("offset") && !form.has("partition")) {
-            throw Refusal.invalid("Choose a partition, because each has its own offsets.");
+            throw ConsoleRequestException.invalid(
+                    "Choose a partition, because each has its own offsets.");
         }
         RecordQuery query = visit.records(form);
         if (from.equals("time") && query.at() > System.currentTimeMillis()) {
-            throw Refusal.invalid(
+            throw ConsoleRequestException.invalid(
                     "That time is in the future: it is now %s UTC. Nothing was deleted."
-                            .formatted(Format.time(Instant.now())));
+                            .formatted(ConsoleFormat.time(Instant.now())));
         }
-        List<Range> all =
+        List<PartitionOffsetRange> all =
                 rangesOf(
                         visit,
                         visit.records(
@@ -186,27 +192,28 @@ final class TopicForms {
         if (from.equals("newest")) {
             return all;
         }
-        List<Range> kept = rangesOf(visit, query);
+        List<PartitionOffsetRange> kept = rangesOf(visit, query);
         if (from.equals("offset") && query.at() > kept.get(0).to()) {
-            throw Refusal.invalid(
+            throw ConsoleRequestException.invalid(
                     "The partition ends at offset %s. Nothing was deleted."
-                            .formatted(Format.count(kept.get(0).to())));
+                            .formatted(ConsoleFormat.count(kept.get(0).to())));
         }
         return Streams.zip(
                         all.stream(),
                         kept.stream(),
                         (whole, rest) ->
-                                new Range(
+                                new PartitionOffsetRange(
                                         whole.partition(),
                                         whole.from(),
                                         Math.min(whole.to(), rest.from())))
                 .toList();
     }
 
-    private static List<Range> rangesOf(Visit visit, RecordQuery query) {
-        Selection selection = Selection.of(visit.admin(), query);
+    private static List<PartitionOffsetRange> rangesOf(
+            ConsolePageRequest visit, RecordQuery query) {
+        SelectedOffsets selection = SelectedOffsets.of(visit.admin(), query);
         if (!selection.missing().isEmpty()) {
-            throw new Refusal(
+            throw new ConsoleRequestException(
                     503,
                     "Partition "
                             + selection.missing().get(0)
@@ -215,49 +222,49 @@ final class TopicForms {
         return selection.ranges();
     }
 
-    private static Map<PartitionRef, OptionalLong> ends(List<Range> ranges) {
+    private static Map<PartitionRef, OptionalLong> ends(List<PartitionOffsetRange> ranges) {
         Map<PartitionRef, OptionalLong> ends = new LinkedHashMap<>();
         ranges.forEach(range -> ends.put(range.partition(), OptionalLong.of(range.to())));
         return ends;
     }
 
-    private static void deleteRecords(Visit visit, List<Range> ranges) {
+    private static void deleteRecords(ConsolePageRequest visit, List<PartitionOffsetRange> ranges) {
         Map<PartitionRef, OptionalLong> before = ends(ranges);
         List<TaffrailException> failures =
                 TaffrailClient.await(visit.admin().deleteRecords(before)).values().stream()
                         .flatMap(each -> each.error().stream())
                         .toList();
         if (!failures.isEmpty()) {
-            throw Refusal.invalid(
+            throw ConsoleRequestException.invalid(
                     "%d of %d partitions were not trimmed. %s"
                             .formatted(
                                     failures.size(),
                                     before.size(),
-                                    Format.sentence(failures.get(0).getMessage())));
+                                    ConsoleFormat.sentence(failures.get(0).getMessage())));
         }
     }
 
-    static void delete(Visit visit) throws IOException {
+    static void delete(ConsolePageRequest visit) throws IOException {
         String topic = topicOf(visit);
-        if (!visit.confirmsDeletion(topic, () -> Losses.ofTopic(visit.admin(), topic))) {
+        if (!visit.confirmsDeletion(topic, () -> LossWarnings.ofTopic(visit.admin(), topic))) {
             return;
         }
         TaffrailClient.await(visit.admin().deleteTopic(topic));
-        visit.changed(Format.link("/topics"));
+        visit.changed(ConsoleFormat.link("/topics"));
     }
 
     /**
      * Returns the name of the topic, unless it now belongs to another one than the page has shown.
      */
-    static String topicOf(Visit visit) {
-        Parameters query = visit.query();
+    static String topicOf(ConsolePageRequest visit) {
+        HttpParameters query = visit.query();
         String name = query.required("topic");
         if (query.has("id")
                 && !TaffrailClient.await(visit.admin().describeTopic(name))
                         .topicId()
                         .toString()
                         .equals(query.text("id"))) {
-            throw new Refusal(
+            throw new ConsoleRequestException(
                     409,
                     "The topic was deleted and created again. Nothing was changed. Load the page again.");
         }

@@ -5,9 +5,9 @@ import io.taffrail.client.admin.GroupLag;
 import io.taffrail.client.admin.QueueDescription;
 import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicStatistics;
-import io.taffrail.console.live.Throughput;
-import io.taffrail.console.records.Readers;
-import io.taffrail.console.web.Parameters;
+import io.taffrail.console.live.TopicThroughput;
+import io.taffrail.console.records.ReaderLossWarnings;
+import io.taffrail.console.web.HttpParameters;
 import java.io.IOException;
 import java.util.Comparator;
 import java.util.List;
@@ -18,28 +18,28 @@ final class TopicPages {
 
     private TopicPages() {}
 
-    static void list(Visit visit) throws IOException {
-        Parameters query = visit.query();
-        List<TopicStatistics> all = visit.need(visit.monitor().topics(), Visit.USUAL);
-        Throughput rates = visit.monitor().throughput();
+    static void list(ConsolePageRequest visit) throws IOException {
+        HttpParameters query = visit.query();
+        List<TopicStatistics> all = visit.need(visit.monitor().topics(), ConsolePageRequest.USUAL);
+        TopicThroughput rates = visit.monitor().throughput();
         List<TopicRow> rows =
                 all.stream()
                         .filter(each ->
                                 (query.has("internal") || !each.topic().internal())
-                                        && Paged.matches(query, each.topic().topic()))
+                                        && ConsoleListPage.matches(query, each.topic().topic()))
                         .map(each -> new TopicRow(each, rates.of(each.topic().topic())))
                         .sorted(order(query))
                         .toList();
         visit.render(
                 "topics",
                 "topics",
-                Paged.of(rows, query, ROWS),
+                ConsoleListPage.of(rows, query, ROWS),
                 "tiered",
                 rows.stream().anyMatch(row -> row.sums().uploadLag().isPresent()));
     }
 
     /** Returns the order of a column, the largest first. The list is ordered by name already. */
-    private static Comparator<TopicRow> order(Parameters query) {
+    private static Comparator<TopicRow> order(HttpParameters query) {
         String column =
                 query.choice(
                         "sort",
@@ -57,19 +57,20 @@ final class TopicPages {
                     case "size" -> (double) row.sums().sizeBytes();
                     case "remote" -> (double) row.sums().remoteBytes();
                     case "offsets" -> (double) row.sums().offsetCount();
-                    case "records" -> row.rates().map(Throughput.Rates::records).orElse(0.0);
-                    case "in" -> row.rates().map(Throughput.Rates::bytesIn).orElse(0.0);
-                    case "out" -> row.rates().map(Throughput.Rates::bytesOut).orElse(0.0);
+                    case "records" -> row.rates().map(TopicThroughput.Rates::records).orElse(0.0);
+                    case "in" -> row.rates().map(TopicThroughput.Rates::bytesIn).orElse(0.0);
+                    case "out" -> row.rates().map(TopicThroughput.Rates::bytesOut).orElse(0.0);
                     default -> 0.0;
                 });
     }
 
-    static TopicDescription topic(Visit visit) {
-        return visit.need(visit.monitor().topic(visit.query().required("topic")), Visit.USUAL);
+    static TopicDescription topic(ConsolePageRequest visit) {
+        return visit.need(
+                visit.monitor().topic(visit.query().required("topic")), ConsolePageRequest.USUAL);
     }
 
-    static void partitions(Visit visit) throws IOException {
-        visit.monitor().topics().refresh(Visit.USUAL);
+    static void partitions(ConsolePageRequest visit) throws IOException {
+        visit.monitor().topics().refresh(ConsolePageRequest.USUAL);
         TopicDescription topic = topic(visit);
         visit.render(
                 "topic",
@@ -78,30 +79,35 @@ final class TopicPages {
                 "rates",
                 visit.monitor().throughput().of(topic.topic()),
                 "partitions",
-                Paged.of(
+                ConsoleListPage.of(
                         topic.partitions().stream().map(PartitionRow::new).toList(),
                         visit.query(),
                         ROWS));
     }
 
-    static void groups(Visit visit) throws IOException {
+    static void groups(ConsolePageRequest visit) throws IOException {
         TopicDescription topic = topic(visit);
-        List<GroupLag> groups = visit.need(visit.monitor().groupsOf(topic.topic()), Visit.USUAL);
+        List<GroupLag> groups =
+                visit.need(visit.monitor().groupsOf(topic.topic()), ConsolePageRequest.USUAL);
         visit.render(
                 "topicGroups", "topic", topic, "groups", GroupPages.page(groups, visit.query()));
     }
 
-    static void queues(Visit visit) throws IOException {
+    static void queues(ConsolePageRequest visit) throws IOException {
         TopicDescription topic = topic(visit);
         List<QueueDescription> queues =
-                visit.need(visit.monitor().queues(), Visit.USUAL).stream()
-                        .filter(queue -> Readers.uses(queue, topic.topic()))
+                visit.need(visit.monitor().queues(), ConsolePageRequest.USUAL).stream()
+                        .filter(queue -> ReaderLossWarnings.uses(queue, topic.topic()))
                         .toList();
         visit.render(
-                "topicQueues", "topic", topic, "queues", Paged.of(queues, visit.query(), ROWS));
+                "topicQueues",
+                "topic",
+                topic,
+                "queues",
+                ConsoleListPage.of(queues, visit.query(), ROWS));
     }
 
-    static void settings(Visit visit) throws IOException {
+    static void settings(ConsolePageRequest visit) throws IOException {
         visit.render("topicSettings", "topic", topic(visit));
     }
 }

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.google.common.base.Ascii;
 import io.taffrail.client.ConsumerRecord;
-import io.taffrail.console.values.Decoder;
+import io.taffrail.console.values.PayloadDecoder;
 
 /**
  * Dead letter as one line of a list. Its texts come from headers, which any producer may have
@@ -19,19 +19,19 @@ public record DeadLetterRow(
         String origin,
         String attempts,
         String error,
-        Payload key,
-        Payload value) {
+        PayloadText key,
+        PayloadText value) {
     private static final int MAX_CHARACTERS = 1_000;
 
-    public static DeadLetterRow of(ConsumerRecord record, Decoder values) {
+    public static DeadLetterRow of(ConsumerRecord record, PayloadDecoder values) {
         return new DeadLetterRow(
                 record.offset(),
                 record.timestampMs(),
                 origin(record),
                 header(record, "attempts"),
                 header(record, "error"),
-                Payload.preview(record.key(), Decoder.AUTO),
-                Payload.preview(record.value(), values));
+                PayloadText.preview(record.key(), PayloadDecoder.AUTO),
+                PayloadText.preview(record.value(), values));
     }
 
     private static String origin(ConsumerRecord record) {
@@ -50,9 +50,9 @@ public record DeadLetterRow(
                 .filter(header -> header.key().equals("taffrail-" + name))
                 .reduce((first, last) -> last)
                 .map(header ->
-                        Payload.line(
+                        PayloadText.line(
                                 Ascii.truncate(
-                                        new String(Payload.bytesOf(header), UTF_8),
+                                        new String(PayloadText.bytesOf(header), UTF_8),
                                         MAX_CHARACTERS,
                                         "…")))
                 .orElse("");

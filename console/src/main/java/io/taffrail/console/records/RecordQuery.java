@@ -3,12 +3,12 @@ package io.taffrail.console.records;
 
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.TopicDescription;
-import io.taffrail.console.values.Decoder;
-import io.taffrail.console.values.Decoders;
-import io.taffrail.console.values.Form;
+import io.taffrail.console.values.KeyValueDecoders;
+import io.taffrail.console.values.PayloadDecoder;
+import io.taffrail.console.values.PayloadFormat;
 import io.taffrail.console.values.TopicTypes;
-import io.taffrail.console.web.Parameters;
-import io.taffrail.console.web.Refusal;
+import io.taffrail.console.web.ConsoleRequestException;
+import io.taffrail.console.web.HttpParameters;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -27,8 +27,8 @@ public record RecordQuery(
         OptionalInt partition,
         From from,
         long at,
-        Decoders decoders,
-        RecordFilter filter,
+        KeyValueDecoders decoders,
+        RecordTextFilter filter,
         int limit,
         List<Long> cursor) {
     private static final int USUAL_LIMIT = 50;
@@ -53,20 +53,20 @@ public record RecordQuery(
         }
     }
 
-    /** Reads a query. Throws a {@link Refusal} if it is wrong. */
-    public static RecordQuery of(Parameters query, TopicTypes types) {
+    /** Reads a query. Throws a {@link ConsoleRequestException} if it is wrong. */
+    public static RecordQuery of(HttpParameters query, TopicTypes types) {
         String topic = query.required("topic");
-        Decoders decoders =
-                new Decoders(
-                        new Decoder(form(query, "keyForm"), types.ofKeys(topic)),
-                        new Decoder(form(query, "valueForm"), types.ofValues(topic)));
+        KeyValueDecoders decoders =
+                new KeyValueDecoders(
+                        new PayloadDecoder(form(query, "keyForm"), types.ofKeys(topic)),
+                        new PayloadDecoder(form(query, "valueForm"), types.ofValues(topic)));
         From from =
                 From.valueOf(
                         query.choice("from", "newest", "oldest", "offset", "time", "live")
                                 .toUpperCase(Locale.ROOT));
         int limit = query.optionalInt("limit").orElse(USUAL_LIMIT);
         if (limit < 1 || limit > LARGEST_LIMIT) {
-            throw Refusal.invalid("A page has 1 to " + LARGEST_LIMIT + " records.");
+            throw ConsoleRequestException.invalid("A page has 1 to " + LARGEST_LIMIT + " records.");
         }
         return new RecordQuery(
                 topic,
@@ -76,18 +76,19 @@ public record RecordQuery(
                         ? query.number("offset")
                         : from == From.TIME ? query.timeMs("time") : 0,
                 decoders,
-                new RecordFilter(query, decoders),
+                new RecordTextFilter(query, decoders),
                 limit,
                 !query.has("cursor")
                         ? List.of()
                         : Stream.of(query.text("cursor").split("\\.", -1))
                                 .map(offset ->
-                                        new Parameters(Map.of("cursor", offset)).number("cursor"))
+                                        new HttpParameters(Map.of("cursor", offset))
+                                                .number("cursor"))
                                 .toList());
     }
 
-    private static Form form(Parameters query, String name) {
-        return Form.valueOf(
+    private static PayloadFormat form(HttpParameters query, String name) {
+        return PayloadFormat.valueOf(
                 query.choice(name, "auto", "text", "fields", "integer", "hex")
                         .toUpperCase(Locale.ROOT));
     }
@@ -95,7 +96,7 @@ public record RecordQuery(
     /** Returns the selected partitions of the topic. */
     public List<PartitionDescription> select(TopicDescription described) {
         if (partition.orElse(0) >= described.partitionCount()) {
-            throw new Refusal(
+            throw new ConsoleRequestException(
                     404,
                     "The topic has the partitions 0 to " + (described.partitionCount() - 1) + ".");
         }

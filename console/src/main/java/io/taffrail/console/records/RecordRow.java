@@ -2,16 +2,17 @@
 package io.taffrail.console.records;
 
 import io.taffrail.client.ConsumerRecord;
-import io.taffrail.console.values.Decoders;
+import io.taffrail.console.values.KeyValueDecoders;
 
 /** Record as one line of a list. */
-public record RecordRow(int partition, long offset, long timestampMs, Payload key, Payload value) {
-    static RecordRow of(ConsumerRecord record, Decoders decoders) {
+public record RecordRow(
+        int partition, long offset, long timestampMs, PayloadText key, PayloadText value) {
+    static RecordRow of(ConsumerRecord record, KeyValueDecoders decoders) {
         return new RecordRow(
                 record.partition(),
                 record.offset(),
                 record.timestampMs(),
-                Payload.preview(record.key(), decoders.key()),
-                Payload.preview(record.value(), decoders.value()));
+                PayloadText.preview(record.key(), decoders.key()),
+                PayloadText.preview(record.value(), decoders.value()));
     }
 }

@@ -3,7 +3,7 @@ package io.taffrail.console.records;
 
 import com.google.common.collect.Lists;
 import io.taffrail.client.ConsumerRecord;
-import io.taffrail.console.values.Decoders;
+import io.taffrail.console.values.KeyValueDecoders;
 import java.io.IOException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -24,9 +24,9 @@ import java.util.function.Predicate;
 public final class RecordScan {
     private static final int LARGEST_WINDOW = 1 << 17;
 
-    /** Source of records, as {@link RangeReader#read}. */
+    /** Source of records, as {@link OffsetRangeReader#read}. */
     public interface Source {
-        void read(List<Range> ranges, RecordSink sink) throws IOException;
+        void read(List<PartitionOffsetRange> ranges, RecordSink sink) throws IOException;
     }
 
     /**
@@ -38,12 +38,12 @@ public final class RecordScan {
     private static final class Lane {
         final Deque<Hit> found =
                 new ArrayDeque<>(); // in the present window, in the order of the result
-        Range rest;
+        PartitionOffsetRange rest;
         long hitRank = Long.MIN_VALUE;
         long readRank = Long.MIN_VALUE;
         long firstDroppedStep = Long.MAX_VALUE;
 
-        Lane(Range rest) {
+        Lane(PartitionOffsetRange rest) {
             this.rest = rest;
         }
     }
@@ -55,20 +55,20 @@ public final class RecordScan {
                             .thenComparingLong(Hit::step)
                             .thenComparingInt(hit -> hit.row().partition()));
     private final Predicate<ConsumerRecord> filter;
-    private final Decoders decoders;
+    private final KeyValueDecoders decoders;
     private final boolean backwards;
     private final int limit;
     private long scanned;
     private long atMost;
 
     public RecordScan(
-            List<Range> ranges,
+            List<PartitionOffsetRange> ranges,
             Predicate<ConsumerRecord> filter,
-            Decoders decoders,
+            KeyValueDecoders decoders,
             boolean backwards,
             int limit) {
         this.decoders = decoders;
-        this.atMost = ranges.stream().mapToLong(Range::size).sum();
+        this.atMost = ranges.stream().mapToLong(PartitionOffsetRange::size).sum();
         ranges.forEach(range -> lanes.put(range.partition().partition(), new Lane(range)));
         this.filter = filter;
         this.backwards = backwards;
@@ -78,12 +78,13 @@ public final class RecordScan {
     public void run(Source source) throws IOException {
         long window = limit / Math.max(1, lanes.size()) + 4L;
         for (List<Lane> open = open(); !open.isEmpty(); open = open()) {
-            for (List<Lane> some : Lists.partition(open, RangeReader.PARTITIONS_AT_ONCE)) {
-                List<Range> windows = new ArrayList<>();
+            for (List<Lane> some : Lists.partition(open, OffsetRangeReader.PARTITIONS_AT_ONCE)) {
+                List<PartitionOffsetRange> windows = new ArrayList<>();
                 for (Lane lane : some) {
                     windows.add(takeWindow(lane, window));
                 }
-                long expected = scanned + windows.stream().mapToLong(Range::size).sum();
+                long expected =
+                        scanned + windows.stream().mapToLong(PartitionOffsetRange::size).sum();
                 source.read(windows, this::examine);
                 atMost -= expected - scanned;
                 some.forEach(this::merge);
@@ -100,14 +101,14 @@ public final class RecordScan {
                 .toList();
     }
 
-    private Range takeWindow(Lane lane, long size) {
-        Range all = lane.rest;
+    private PartitionOffsetRange takeWindow(Lane lane, long size) {
+        PartitionOffsetRange all = lane.rest;
         long border =
                 backwards
                         ? Math.max(all.from(), all.to() - size)
                         : Math.min(all.to(), all.from() + size);
-        Range lower = new Range(all.partition(), all.from(), border);
-        Range upper = new Range(all.partition(), border, all.to());
+        PartitionOffsetRange lower = new PartitionOffsetRange(all.partition(), all.from(), border);
+        PartitionOffsetRange upper = new PartitionOffsetRange(all.partition(), border, all.to());
         lane.rest = backwards ? lower : upper;
         return backwards ? upper : lower;
     }
@@ -173,17 +174,18 @@ public final class RecordScan {
     }
 
     /** Returns for each partition the offsets that a following page has to search. */
-    public List<Range> rest() {
+    public List<PartitionOffsetRange> rest() {
         return lanes.values().stream().map(this::rest).toList();
     }
 
-    private Range rest(Lane lane) {
-        Range unread = lane.rest;
+    private PartitionOffsetRange rest(Lane lane) {
+        PartitionOffsetRange unread = lane.rest;
         if (lane.firstDroppedStep == Long.MAX_VALUE) {
             return unread;
         }
         return backwards
-                ? new Range(unread.partition(), unread.from(), 1 - lane.firstDroppedStep)
-                : new Range(unread.partition(), lane.firstDroppedStep, unread.to());
+                ? new PartitionOffsetRange(
+                        unread.partition(), unread.from(), 1 - lane.firstDroppedStep)
+                : new PartitionOffsetRange(unread.partition(), lane.firstDroppedStep, unread.to());
     }
 }

@@ -11,8 +11,8 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionOffsets;
 import io.taffrail.client.admin.TopicDescription;
-import io.taffrail.console.live.Monitor;
-import io.taffrail.console.web.Refusal;
+import io.taffrail.console.live.ConsoleClusterCache;
+import io.taffrail.console.web.ConsoleRequestException;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.Comparator;
@@ -46,11 +46,14 @@ public final class RecordTail implements AutoCloseable {
 
     /** Starts at the cursor of the query, or else at the end. */
     public RecordTail(
-            TaffrailClient client, Monitor monitor, TopicDescription topic, RecordQuery query) {
+            TaffrailClient client,
+            ConsoleClusterCache monitor,
+            TopicDescription topic,
+            RecordQuery query) {
         this.query = query;
         List<PartitionDescription> partitions = select(topic);
         watch = new TailWatch(client.admin(), monitor, topic, query);
-        consumer = client.newConsumer(RangeReader.SETTINGS);
+        consumer = client.newConsumer(OffsetRangeReader.SETTINGS);
         for (int i = 0; i < partitions.size(); i++) {
             // At a known offset, so that no record is missed after the page says that it listens.
             long end =
@@ -71,7 +74,7 @@ public final class RecordTail implements AutoCloseable {
     private List<PartitionDescription> select(TopicDescription topic) {
         List<PartitionDescription> partitions = query.select(topic);
         if (partitions.size() > MOST_PARTITIONS) {
-            throw Refusal.invalid(
+            throw ConsoleRequestException.invalid(
                     "A live tail follows at most " + MOST_PARTITIONS + " partitions. Choose one.");
         }
         return partitions;
@@ -93,7 +96,7 @@ public final class RecordTail implements AutoCloseable {
         Deque<RecordRow> newest = new ArrayDeque<>();
         long endNanos = System.nanoTime() + INTERVAL.toNanos();
         while (System.nanoTime() - endNanos < 0) {
-            List<ConsumerRecord> read = consumer.poll(RangeReader.POLL);
+            List<ConsumerRecord> read = consumer.poll(OffsetRangeReader.POLL);
             read.forEach(record -> next.put(record.partition(), record.offset() + 1));
             List<ConsumerRecord> found = read.stream().filter(query.filter()).toList();
             matched += found.size();
@@ -118,7 +121,7 @@ public final class RecordTail implements AutoCloseable {
     }
 
     /** Returns the offsets that wait for a transaction. */
-    public List<Range> held() {
+    public List<PartitionOffsetRange> held() {
         return watch.held();
     }
 

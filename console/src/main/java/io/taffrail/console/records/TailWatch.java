@@ -7,8 +7,8 @@ import io.taffrail.client.admin.ListedOffset;
 import io.taffrail.client.admin.OffsetSpec;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.TopicDescription;
-import io.taffrail.console.live.Monitor;
-import io.taffrail.console.live.Reading;
+import io.taffrail.console.live.CachedAdminQuery;
+import io.taffrail.console.live.ConsoleClusterCache;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ final class TailWatch {
     private record Look(TopicDescription topic, Map<PartitionRef, ListedOffset> stable) {}
 
     private final Admin admin;
-    private final Monitor monitor;
+    private final ConsoleClusterCache monitor;
     private final TopicDescription first;
     private final RecordQuery query;
     private CompletableFuture<Optional<Look>> look =
@@ -37,10 +37,10 @@ final class TailWatch {
     private Instant describedAt = Instant.EPOCH; // time of the description in the last look
     private long dueNanos = System.nanoTime();
     private Map<PartitionRef, Long> openBefore = Map.of();
-    private List<Range> held = List.of();
+    private List<PartitionOffsetRange> held = List.of();
 
     /** Creates a watch for a tail that has started with the description {@code first}. */
-    TailWatch(Admin admin, Monitor monitor, TopicDescription first, RecordQuery query) {
+    TailWatch(Admin admin, ConsoleClusterCache monitor, TopicDescription first, RecordQuery query) {
         this.admin = admin;
         this.monitor = monitor;
         this.first = first;
@@ -49,7 +49,7 @@ final class TailWatch {
 
     /** Returns a new description of the topic from time to time. */
     Optional<TopicDescription> poll() {
-        Reading<TopicDescription> shared = monitor.topic(query.topic());
+        CachedAdminQuery<TopicDescription> shared = monitor.topic(query.topic());
         shared.refresh(INTERVAL);
         if (!look.isDone()) {
             return Optional.empty();
@@ -61,7 +61,8 @@ final class TailWatch {
     }
 
     /** Ignores failures, because the tail's consumer reports an outage. */
-    private CompletableFuture<Optional<Look>> lookIfDue(Reading.State<TopicDescription> shared) {
+    private CompletableFuture<Optional<Look>> lookIfDue(
+            CachedAdminQuery.State<TopicDescription> shared) {
         Optional<TopicDescription> topic = shared.value().filter(this::continuesFirst);
         if (topic.isEmpty()
                 || shared.time().equals(describedAt)
@@ -96,12 +97,12 @@ final class TailWatch {
      * Counts only transactions that were open at the previous look too, because most end at once.
      */
     private void findHeld(Look found) {
-        List<Range> open = new ArrayList<>();
+        List<PartitionOffsetRange> open = new ArrayList<>();
         for (PartitionDescription partition : query.select(found.topic())) {
             long end = partition.offsets().map(known -> known.highWatermark().orElse(0)).orElse(0L);
             long stable = found.stable().get(refOf(partition)).offset().orElse(end);
             if (stable < end) {
-                open.add(new Range(refOf(partition), stable, end));
+                open.add(new PartitionOffsetRange(refOf(partition), stable, end));
             }
         }
         held =
@@ -109,10 +110,15 @@ final class TailWatch {
                         .filter(range ->
                                 openBefore.getOrDefault(range.partition(), -1L) == range.from())
                         .toList();
-        openBefore = open.stream().collect(Collectors.toMap(Range::partition, Range::from));
+        openBefore =
+                open.stream()
+                        .collect(
+                                Collectors.toMap(
+                                        PartitionOffsetRange::partition,
+                                        PartitionOffsetRange::from));
     }
 
-    List<Range> held() {
+    List<PartitionOffsetRange> held() {
         return held;
     }
 }

@@ -25,26 +25,26 @@ record JsonTree(JsonToken token, String text, Map<String, JsonTree> members, Lis
      * Reads one value. Refuses what protobuf's parser would drop in silence, such as a second one
      * or a repeated key.
      */
-    static JsonTree parse(String text) throws IOException, MisfitException {
+    static JsonTree parse(String text) throws IOException, PayloadFormatException {
         try (JsonParser json =
                 JsonLayout.FACTORY
                         .createParser(text)
                         .enable(JsonParser.Feature.STRICT_DUPLICATE_DETECTION)) {
             if (json.nextToken() == null) {
-                throw new MisfitException("it is empty");
+                throw new PayloadFormatException("it is empty");
             }
             JsonTree tree = read(json, new AtomicInteger());
             if (json.nextToken() != null) {
-                throw new MisfitException("more follows after its end");
+                throw new PayloadFormatException("more follows after its end");
             }
             return tree;
         }
     }
 
     private static JsonTree read(JsonParser json, AtomicInteger values)
-            throws IOException, MisfitException {
+            throws IOException, PayloadFormatException {
         if (values.getAndIncrement() > WireReader.MAX_FIELDS) {
-            throw new MisfitException("it has more than 100,000 fields");
+            throw new PayloadFormatException("it has more than 100,000 fields");
         }
         JsonTree tree =
                 new JsonTree(
@@ -64,9 +64,9 @@ record JsonTree(JsonToken token, String text, Map<String, JsonTree> members, Lis
         return tree;
     }
 
-    private static String textOf(JsonParser json) throws IOException, MisfitException {
+    private static String textOf(JsonParser json) throws IOException, PayloadFormatException {
         if (!UTF_8.newEncoder().canEncode(json.getText())) {
-            throw new MisfitException("it has half of a surrogate pair");
+            throw new PayloadFormatException("it has half of a surrogate pair");
         }
         return json.getText();
     }

@@ -33,29 +33,29 @@ public final class MessageType {
         return type.getFullName();
     }
 
-    String toJson(byte[] bytes) throws MisfitException {
+    String toJson(byte[] bytes) throws PayloadFormatException {
         try {
-            new TypeCheck(types).check(type, UnsafeByteOperations.unsafeWrap(bytes), 0);
+            new ProtobufTypeCheck(types).check(type, UnsafeByteOperations.unsafeWrap(bytes), 0);
             String json =
                     JsonFormat.printer()
                             .usingTypeRegistry(types)
                             .omittingInsignificantWhitespace()
                             .print(DynamicMessage.parseFrom(type, bytes));
             return JsonLayout.COMPACT.of(json, Integer.MAX_VALUE).orElse(json);
-        } catch (MisfitException
+        } catch (PayloadFormatException
                 | IOException
                 | IllegalArgumentException e) { // the last for an impossible time
-            throw new MisfitException("not readable as " + name() + ": " + e.getMessage());
+            throw new PayloadFormatException("not readable as " + name() + ": " + e.getMessage());
         }
     }
 
     /** Returns the message for its JSON in UTF-8. */
-    public byte[] fromJson(byte[] json) throws MisfitException {
+    public byte[] fromJson(byte[] json) throws PayloadFormatException {
         try {
             String text = UTF_8.newDecoder().decode(ByteBuffer.wrap(json)).toString();
             StringWriter checked = new StringWriter();
             try (JsonGenerator out = JsonLayout.FACTORY.createGenerator(checked)) {
-                new JsonCheck(types).message(type, JsonTree.parse(text)).writeTo(out);
+                new ProtobufJsonCheck(types).message(type, JsonTree.parse(text)).writeTo(out);
             }
             DynamicMessage.Builder message = DynamicMessage.newBuilder(type);
             JsonFormat.parser().usingTypeRegistry(types).merge(checked.toString(), message);
@@ -66,12 +66,12 @@ public final class MessageType {
             throw noJson("it ends too early");
         } catch (JsonProcessingException e) {
             throw noJson(e.getOriginalMessage());
-        } catch (MisfitException | IOException | UninitializedMessageException e) {
+        } catch (PayloadFormatException | IOException | UninitializedMessageException e) {
             throw noJson(e.getMessage());
         }
     }
 
-    private MisfitException noJson(String reason) {
-        return new MisfitException("not JSON of " + name() + ": " + reason);
+    private PayloadFormatException noJson(String reason) {
+        return new PayloadFormatException("not JSON of " + name() + ": " + reason);
     }
 }

@@ -23,15 +23,16 @@ final class WireReader {
     private int left = MAX_FIELDS;
 
     /** Returns the fields of a message, without copying their bytes. */
-    List<Field> read(ByteString message, int depth) throws MisfitException {
+    List<Field> read(ByteString message, int depth) throws PayloadFormatException {
         if (message.size() > MAX_BYTES) {
-            throw new MisfitException("it is larger than 4 MiB");
+            throw new PayloadFormatException("it is larger than 4 MiB");
         }
         if (depth > MAX_DEPTH) {
-            throw new MisfitException("it is nested more than " + MAX_DEPTH + " levels deep");
+            throw new PayloadFormatException(
+                    "it is nested more than " + MAX_DEPTH + " levels deep");
         }
         if (depth == 0 && !message.isEmpty() && message.byteAt(0) == 0) {
-            throw new MisfitException(
+            throw new PayloadFormatException(
                     "it begins with a zero byte, such as the prefix of a schema registry");
         }
         List<Field> fields = new ArrayList<>();
@@ -48,7 +49,7 @@ final class WireReader {
         return fields;
     }
 
-    private static Field next(CodedInputStream in) throws IOException, MisfitException {
+    private static Field next(CodedInputStream in) throws IOException, PayloadFormatException {
         long tag = in.readRawVarint64();
         int number = WireFormat.getTagFieldNumber((int) tag);
         int type = WireFormat.getTagWireType((int) tag);
@@ -60,20 +61,21 @@ final class WireReader {
                 : new Field(number, type, bits(in, type), ByteString.EMPTY);
     }
 
-    private static long bits(CodedInputStream in, int type) throws IOException, MisfitException {
+    private static long bits(CodedInputStream in, int type)
+            throws IOException, PayloadFormatException {
         return switch (type) {
             case WireFormat.WIRETYPE_VARINT -> in.readRawVarint64();
             case WireFormat.WIRETYPE_FIXED32 -> in.readRawLittleEndian32();
             case WireFormat.WIRETYPE_FIXED64 -> in.readRawLittleEndian64();
             case WireFormat.WIRETYPE_START_GROUP ->
-                    throw new MisfitException(
+                    throw new PayloadFormatException(
                             "it is no protobuf, or has a field of the kind group");
             default -> throw malformed();
         };
     }
 
     /** Returns the elements of a packed field. */
-    List<Field> unpack(Field packed, int type) throws MisfitException {
+    List<Field> unpack(Field packed, int type) throws PayloadFormatException {
         List<Field> elements = new ArrayList<>();
         CodedInputStream in = packed.bytes().newCodedInput();
         try {
@@ -87,18 +89,18 @@ final class WireReader {
         return elements;
     }
 
-    private void count() throws MisfitException {
+    private void count() throws PayloadFormatException {
         left--;
         requireRoom();
     }
 
-    void requireRoom() throws MisfitException {
+    void requireRoom() throws PayloadFormatException {
         if (left < 0) {
-            throw new MisfitException("it has more than 100,000 fields");
+            throw new PayloadFormatException("it has more than 100,000 fields");
         }
     }
 
-    private static MisfitException malformed() {
-        return new MisfitException("its bytes are no protobuf, or end too early");
+    private static PayloadFormatException malformed() {
+        return new PayloadFormatException("its bytes are no protobuf, or end too early");
     }
 }

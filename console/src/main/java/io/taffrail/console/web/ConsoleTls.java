@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.console.web;
 
-import io.taffrail.api.transport.Reloading;
+import io.taffrail.api.transport.ReloadableFileValue;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.api.transport.TlsIdentity;
 import java.io.IOException;
@@ -20,12 +20,12 @@ public final class ConsoleTls {
     /** Files with a certificate and its key. */
     public record PemFiles(Path certificate, Path key) {}
 
-    private final Reloading<SSLContext> context;
+    private final ReloadableFileValue<SSLContext> context;
     private final SslContextFactory.Server factory = new SslContextFactory.Server();
 
     public ConsoleTls(PemFiles files) throws IOException {
         context =
-                Reloading.load(
+                ReloadableFileValue.load(
                         List.of(files.certificate(), files.key()),
                         () ->
                                 TlsContexts.jdk(

@@ -7,9 +7,9 @@ import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.client.admin.ClusterHealth;
 import io.taffrail.client.admin.HealthProblem;
 import io.taffrail.client.admin.HealthVerdict;
-import io.taffrail.console.live.Throughput;
+import io.taffrail.console.live.TopicThroughput;
 import io.taffrail.console.values.TopicTypes;
-import io.taffrail.console.web.Parameters;
+import io.taffrail.console.web.HttpParameters;
 import io.taffrail.model.cluster.MetadataVersion;
 import java.time.Duration;
 import java.time.Instant;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that the page of the cluster shows possible losses, in the part that it refreshes. */
 class ClusterPageTest {
-    private static final Parameters QUERY = new Parameters(Map.of());
+    private static final HttpParameters QUERY = new HttpParameters(Map.of());
     private static final ClusterDescription CLUSTER =
             new ClusterDescription(
                     "c",
@@ -39,30 +39,30 @@ class ClusterPageTest {
             new HealthProblem("1 partition dropped an unfinished write (<x>-1)", "end this notice");
 
     private static String page(HealthVerdict verdict) {
-        return Templates.render(
+        return ConsoleTemplates.render(
                 "cluster",
                 Map.of(
                         "frame",
-                        new Frame(
+                        new ConsolePageFrame(
                                 "/",
                                 "/",
                                 "",
-                                new Setup("test", true, TopicTypes.NONE),
+                                new ConsolePageSettings("test", true, TopicTypes.NONE),
                                 Optional::empty),
                         "query",
                         QUERY,
                         "cluster",
                         CLUSTER,
                         "health",
-                        new Part<>(Optional.of(verdict), ""),
+                        new PageSection<>(Optional.of(verdict), ""),
                         "quorum",
-                        new Part<>(Optional.empty(), ""),
+                        new PageSection<>(Optional.empty(), ""),
                         "brokers",
                         List.of(),
                         "throughput",
-                        new Throughput(),
+                        new TopicThroughput(),
                         "map",
-                        Paged.of(List.of(), QUERY, 10)));
+                        ConsoleListPage.of(List.of(), QUERY, 10)));
     }
 
     private static String health(List<HealthProblem> problems, List<HealthProblem> notices) {

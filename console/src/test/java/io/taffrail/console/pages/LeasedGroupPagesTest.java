@@ -13,7 +13,7 @@ import io.taffrail.client.admin.GroupState;
 import io.taffrail.client.admin.GroupSummary;
 import io.taffrail.console.live.LagTrends;
 import io.taffrail.console.values.TopicTypes;
-import io.taffrail.console.web.Parameters;
+import io.taffrail.console.web.HttpParameters;
 import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests that pages name the holder of a leased group, and show its texts as text. */
 class LeasedGroupPagesTest {
-    private static final Parameters QUERY = new Parameters(Map.of());
+    private static final HttpParameters QUERY = new HttpParameters(Map.of());
     private static final GroupSummary LEASED =
             new GroupSummary(
                     "billing", GroupKind.LEASED, GroupState.STABLE, 1, "\"><x>gateway", "<x>\n");
@@ -36,17 +36,17 @@ class LeasedGroupPagesTest {
         all.putAll(
                 Map.of(
                         "frame",
-                        new Frame(
+                        new ConsolePageFrame(
                                 "/",
                                 "/" + page,
                                 "",
-                                new Setup("test", true, TopicTypes.NONE),
+                                new ConsolePageSettings("test", true, TopicTypes.NONE),
                                 Optional::empty),
                         "query",
                         QUERY,
                         "trends",
                         new LagTrends()));
-        return Templates.render(page, all);
+        return ConsoleTemplates.render(page, all);
     }
 
     @Test
@@ -90,9 +90,9 @@ class LeasedGroupPagesTest {
                                 "group",
                                 Map.of(
                                         "view",
-                                        new GroupView(group),
+                                        new GroupPageSummary(group),
                                         "partitions",
-                                        Paged.of(group.partitions(), QUERY, 10))))
+                                        ConsoleListPage.of(group.partitions(), QUERY, 10))))
                 .contains("&lt;x&gt;gateway (protocol &lt;x&gt;\\n)", "orders 3")
                 .doesNotContain("<x>", "offset=0");
     }

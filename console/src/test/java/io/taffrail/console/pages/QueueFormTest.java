@@ -6,16 +6,16 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.admin.QueueSettings;
-import io.taffrail.console.web.Parameters;
-import io.taffrail.console.web.Refusal;
+import io.taffrail.console.web.ConsoleRequestException;
+import io.taffrail.console.web.HttpParameters;
 import java.time.Duration;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
 /** Tests that each field of a new queue takes effect, or is refused by its label. */
 class QueueFormTest {
-    private static final Parameters LEAST =
-            new Parameters(Map.of("name", " mail ", "topic", "orders", "timeout", " "));
+    private static final HttpParameters LEAST =
+            new HttpParameters(Map.of("name", " mail ", "topic", "orders", "timeout", " "));
 
     @Test
     void emptyFieldsLeaveTheDefaultsToTheBrokers() {
@@ -70,7 +70,7 @@ class QueueFormTest {
 
     private static void assertRefused(String field, String value, String message) {
         assertThatThrownBy(() -> QueueForm.read(LEAST.with(field, value)))
-                .isInstanceOf(Refusal.class)
+                .isInstanceOf(ConsoleRequestException.class)
                 .hasMessageContaining(message);
     }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.client.admin.QueueDescription;
 import io.taffrail.client.admin.QueueSettings;
 import io.taffrail.console.values.TopicTypes;
-import io.taffrail.console.web.Parameters;
+import io.taffrail.console.web.HttpParameters;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 
 /** Tests when the list of queues and the page of one warn of missing workers. */
 class QueuePagesTest {
-    private static final Parameters QUERY = new Parameters(Map.of());
+    private static final HttpParameters QUERY = new HttpParameters(Map.of());
     private static final Optional<Duration> DUE = Optional.of(Duration.ofSeconds(3));
     private static final Optional<Duration> NOT_DUE = Optional.of(Duration.ZERO);
 
@@ -47,20 +47,20 @@ class QueuePagesTest {
     }
 
     private static String render(String page, QueueDescription queue, boolean readOnly) {
-        Setup setup = new Setup("test", readOnly, TopicTypes.NONE);
-        return Templates.render(
+        ConsolePageSettings setup = new ConsolePageSettings("test", readOnly, TopicTypes.NONE);
+        return ConsoleTemplates.render(
                 page,
                 Map.of(
                         "frame",
-                        new Frame("/", "/" + page, "", setup, Optional::empty),
+                        new ConsolePageFrame("/", "/" + page, "", setup, Optional::empty),
                         "query",
                         QUERY,
                         "queue",
                         queue,
                         "queues",
-                        Paged.of(List.of(queue), QUERY, 10),
+                        ConsoleListPage.of(List.of(queue), QUERY, 10),
                         "partitions",
-                        Paged.of(queue.partitions(), QUERY, 10)));
+                        ConsoleListPage.of(queue.partitions(), QUERY, 10)));
     }
 
     private static List<String> bothPages(QueueDescription queue) {

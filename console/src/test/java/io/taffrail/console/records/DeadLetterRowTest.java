@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.PartitionRef;
-import io.taffrail.console.values.Decoder;
+import io.taffrail.console.values.PayloadDecoder;
 import io.taffrail.model.batch.RecordHeader;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -16,7 +16,7 @@ class DeadLetterRowTest {
         return DeadLetterRow.of(
                 new ConsumerRecord(
                         PartitionRef.of("mail.dead", 0), 0, 0, 0, 0, null, null, List.of(headers)),
-                Decoder.AUTO);
+                PayloadDecoder.AUTO);
     }
 
     @Test

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.PartitionRef;
-import io.taffrail.console.values.Decoders;
-import io.taffrail.console.web.Parameters;
+import io.taffrail.console.values.KeyValueDecoders;
+import io.taffrail.console.web.HttpParameters;
 import io.taffrail.model.batch.RecordHeader;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -39,23 +39,26 @@ class RecordScanTest {
                         List.of()));
     }
 
-    private List<Range> all() {
+    private List<PartitionOffsetRange> all() {
         return IntStream.range(0, ends.length)
-                .mapToObj(each -> new Range(PartitionRef.of("t", each), 0, ends[each]))
+                .mapToObj(
+                        each -> new PartitionOffsetRange(PartitionRef.of("t", each), 0, ends[each]))
                 .toList();
     }
 
-    private RecordScan scan(List<Range> ranges, String text, boolean backwards, int limit)
+    private RecordScan scan(
+            List<PartitionOffsetRange> ranges, String text, boolean backwards, int limit)
             throws IOException {
         RecordScan scan =
                 new RecordScan(
                         ranges,
-                        new RecordFilter(new Parameters(Map.of("q", text)), Decoders.AUTO),
-                        Decoders.AUTO,
+                        new RecordTextFilter(
+                                new HttpParameters(Map.of("q", text)), KeyValueDecoders.AUTO),
+                        KeyValueDecoders.AUTO,
                         backwards,
                         limit);
         scan.run((windows, sink) -> {
-            for (Range window : windows) {
+            for (PartitionOffsetRange window : windows) {
                 for (ConsumerRecord record : log) {
                     if (record.partition() == window.partition().partition()
                             && record.offset() >= window.from()
@@ -82,7 +85,7 @@ class RecordScanTest {
         for (boolean backwards : List.of(true, false)) {
             for (int limit : List.of(1, 7, 50)) {
                 List<RecordRow> seen = new ArrayList<>();
-                List<Range> rest = all();
+                List<PartitionOffsetRange> rest = all();
                 while (rest.stream().anyMatch(range -> range.size() > 0)) {
                     RecordScan page = scan(rest, "hIT", backwards, limit);
                     assertThat(page.rows()).hasSizeLessThanOrEqualTo(limit);
@@ -96,7 +99,7 @@ class RecordScanTest {
                         .isEqualTo(
                                 log.stream()
                                         .filter(record -> record.value()[0] == 'a')
-                                        .map(record -> RecordRow.of(record, Decoders.AUTO))
+                                        .map(record -> RecordRow.of(record, KeyValueDecoders.AUTO))
                                         .collect(Collectors.groupingBy(RecordRow::partition)));
             }
         }
@@ -138,14 +141,14 @@ class RecordScanTest {
                                         "three key",
                                         "ones all")
                                 .filter(search ->
-                                        new RecordFilter(
-                                                        new Parameters(
+                                        new RecordTextFilter(
+                                                        new HttpParameters(
                                                                 Map.of(
                                                                         "q",
                                                                         search.split(" ", -1)[0],
                                                                         "in",
                                                                         search.split(" ", -1)[1])),
-                                                        Decoders.AUTO)
+                                                        KeyValueDecoders.AUTO)
                                                 .test(record)))
                 .containsExactly("one all", "one key", "two headers", "three all");
     }

@@ -10,9 +10,9 @@ import io.taffrail.client.Admin;
 import io.taffrail.client.admin.ListedOffset;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.TopicDescription;
-import io.taffrail.console.live.Monitor;
+import io.taffrail.console.live.ConsoleClusterCache;
 import io.taffrail.console.values.TopicTypes;
-import io.taffrail.console.web.Parameters;
+import io.taffrail.console.web.HttpParameters;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicId;
 import java.util.List;
@@ -27,7 +27,8 @@ class TailWatchTest implements Clock {
     private static final TopicId ID = TopicId.parse("0b0f7c1e-5d3a-4c57-9d57-2f1c31a0b1c2");
     private static final TopicId EARLIER_ID = TopicId.parse("1b0f7c1e-5d3a-4c57-9d57-2f1c31a0b1c2");
     private static final RecordQuery QUERY =
-            RecordQuery.of(new Parameters(Map.of("topic", "t", "from", "live")), TopicTypes.NONE);
+            RecordQuery.of(
+                    new HttpParameters(Map.of("topic", "t", "from", "live")), TopicTypes.NONE);
     private static final ListedOffset START =
             new ListedOffset(
                     OptionalLong.of(0),
@@ -40,7 +41,7 @@ class TailWatchTest implements Clock {
                     Admin.class,
                     (proxy, method, arguments) ->
                             completedFuture(answer(method.getName(), arguments[0])));
-    private final Monitor monitor = new Monitor(admin, this);
+    private final ConsoleClusterCache monitor = new ConsoleClusterCache(admin, this);
     private TopicDescription present = topic(ID, 2);
     private int descriptions;
     private long nowMs = 1;

@@ -20,7 +20,7 @@ import io.kubernetes.client.openapi.models.V1VolumeMount;
 import io.taffrail.broker.node.config.ConfigException;
 import io.taffrail.broker.node.config.ControllerAddress;
 import io.taffrail.broker.node.config.NodeConfig;
-import io.taffrail.broker.node.config.Role;
+import io.taffrail.broker.node.config.NodeRole;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -180,8 +180,8 @@ final class ManifestRules {
                             Map.of(PodConfig.ORDINAL, Integer.toString(i), PodConfig.ZONE, "east"));
             assertThat(node.nodeId()).isEqualTo(i);
             assertThat(node.rack()).contains("east");
-            assertThat(node.has(Role.BROKER)).isTrue();
-            assertThat(node.has(Role.CONTROLLER)).isEqualTo(i < controllers);
+            assertThat(node.has(NodeRole.BROKER)).isTrue();
+            assertThat(node.has(NodeRole.CONTROLLER)).isEqualTo(i < controllers);
             assertThat(node.listen().advertised(0))
                     .hasToString(
                             "%s-%d.%s.%s.svc:9650"

@@ -11,12 +11,12 @@ import javax.net.ssl.SSLSession;
  *
  * @param shown returns the certificate that the node shows to clients
  */
-public record KafkaTls(Supplier<TlsIdentity> shown, Judge judge) {
+public record KafkaTls(Supplier<TlsIdentity> shown, ClientCertificateVerifier judge) {
     /**
      * Check of a client's certificate, which the handshake has left out. Does not block. The node
      * closes an accepted connection when it drops the certificate's CA.
      */
-    public interface Judge {
+    public interface ClientCertificateVerifier {
         String principalOf(SSLSession session, Channel connection) throws RefusedException;
     }
 }

@@ -49,7 +49,8 @@ public final class SocketOptions {
     public static NettyChannelBuilder channel(HostPort address, Optional<SslContext> tls) {
         NettyChannelBuilder channel =
                 NettyChannelBuilder.forAddress(address.host(), address.port())
-                        .intercept(new IdleRace()); // the first one is the innermost
+                        .intercept(
+                                new IdleChannelRaceWorkaround()); // the first one is the innermost
         tls.ifPresentOrElse(channel::sslContext, () -> LargeFrames.use(channel));
         return channel.withOption(ChannelOption.WRITE_BUFFER_WATER_MARK, WRITES)
                 .withOption(READ_SIZES, READS)

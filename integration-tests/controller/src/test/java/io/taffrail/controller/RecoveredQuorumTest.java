@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.api.internal.v1.ChangeQuorumRequest;
 import io.taffrail.api.v1.AddControllerRequest;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.quorum.PeerName;
-import io.taffrail.controller.ratis.StoredState;
+import io.taffrail.controller.quorum.RaftPeerName;
+import io.taffrail.controller.ratis.StoppedControllerState;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.recovery.ClusterLineage;
@@ -38,11 +38,13 @@ class RecoveredQuorumTest {
             String formerId = quorum.node(0).node.clusterId();
             List.of(0, 1, 2).forEach(quorum::stop);
 
-            PeerName self = new PeerName(0, DirectoryId.parse(quorum.ref(0).getDirectoryId()));
-            ControllerState state = StoredState.read(quorum.raftFolder(0), self).orElseThrow();
+            RaftPeerName self =
+                    new RaftPeerName(0, DirectoryId.parse(quorum.ref(0).getDirectoryId()));
+            ControllerState state =
+                    StoppedControllerState.read(quorum.raftFolder(0), self).orElseThrow();
             UUID newId = ClusterLineage.successor(formerId, "test");
             Files.move(quorum.raftFolder(0), folder.resolve("aside"));
-            StoredState.write(
+            StoppedControllerState.write(
                     quorum.raftFolder(0), newId, self, state.at(new MetadataVersion(1_000, 5_000)));
             quorum.start(0);
             assertThat(quorum.allocate())

@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.api.internal.v1.AllocateProducerIdsRequest;
 import io.taffrail.api.internal.v1.AllocateProducerIdsResponse;
 import io.taffrail.api.internal.v1.ControllerServiceGrpc.ControllerServiceImplBase;
-import io.taffrail.controller.membership.Formation;
-import io.taffrail.controller.membership.GroupPeer;
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.membership.QuorumFormation;
+import io.taffrail.controller.membership.QuorumVoter;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.controller.ratis.RaftDirectory;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.DirectoryId;
@@ -39,9 +39,10 @@ import org.junit.jupiter.api.io.TempDir;
 /** Tests the leader of a group of three. One other member is a fake, and the third is missing. */
 @Tag("processes")
 class StuckFollowerTest {
-    private static final PeerName SELF = new PeerName(1, TestSettings.DIRECTORY);
-    private static final PeerName FOLLOWER = new PeerName(2, new DirectoryId(new UUID(2, 2)));
-    private static final PeerName AWAY = new PeerName(3, new DirectoryId(new UUID(3, 3)));
+    private static final RaftPeerName SELF = new RaftPeerName(1, TestSettings.DIRECTORY);
+    private static final RaftPeerName FOLLOWER =
+            new RaftPeerName(2, new DirectoryId(new UUID(2, 2)));
+    private static final RaftPeerName AWAY = new RaftPeerName(3, new DirectoryId(new UUID(3, 3)));
     private static final HostPort NOWHERE = new HostPort("127.0.0.1", 1);
 
     @TempDir private Path folder;
@@ -237,12 +238,12 @@ class StuckFollowerTest {
         RaftDirectory directory = new RaftDirectory(settings.raftDirectory(), SELF);
         directory.open();
         directory.store(
-                Formation.of(
+                QuorumFormation.of(
                         SELF,
                         List.of(
-                                new GroupPeer(SELF, new HostPort("127.0.0.1", 0), NOWHERE),
-                                new GroupPeer(FOLLOWER, follower, NOWHERE),
-                                new GroupPeer(AWAY, NOWHERE, NOWHERE)),
+                                new QuorumVoter(SELF, new HostPort("127.0.0.1", 0), NOWHERE),
+                                new QuorumVoter(FOLLOWER, follower, NOWHERE),
+                                new QuorumVoter(AWAY, NOWHERE, NOWHERE)),
                         FeatureLevel.MIN));
     }
 }

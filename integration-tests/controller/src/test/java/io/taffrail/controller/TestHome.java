@@ -10,7 +10,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /** Data directory of a controller, in memory. Thread-safe. */
-public final class TestHome implements ClusterHome {
+public final class TestHome implements ControllerHost {
     private final Queue<Long> roomAsked = new ConcurrentLinkedQueue<>();
     private final AtomicInteger format = new AtomicInteger(FeatureLevel.MIN);
     private volatile String clusterId = "";

@@ -19,9 +19,9 @@ import io.taffrail.api.internal.v1.DescribeControllersRequest;
 import io.taffrail.api.internal.v1.QuorumServiceGrpc;
 import io.taffrail.api.v1.ControllerRef;
 import io.taffrail.api.v1.DescribeQuorumResponse;
-import io.taffrail.controller.membership.Formation;
-import io.taffrail.controller.membership.GroupPeer;
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.membership.QuorumFormation;
+import io.taffrail.controller.membership.QuorumVoter;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.controller.ratis.RaftDirectory;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.DirectoryId;
@@ -142,16 +142,16 @@ final class TestQuorum implements AutoCloseable {
 
     /** Stores the formation that builds with this feature level would have agreed on. */
     void formedAt(int featureLevel) throws IOException {
-        List<GroupPeer> peers = new ArrayList<>();
+        List<QuorumVoter> peers = new ArrayList<>();
         addresses.forEach((id, peer) ->
                 peers.add(
-                        new GroupPeer(
-                                new PeerName(id, disks.get(id)),
+                        new QuorumVoter(
+                                new RaftPeerName(id, disks.get(id)),
                                 peer.raftAddress(),
                                 peer.apiAddress())));
-        for (GroupPeer peer : peers) {
+        for (QuorumVoter peer : peers) {
             new RaftDirectory(raftFolder(peer.name().nodeId()), peer.name())
-                    .store(Formation.of(peer.name(), peers, featureLevel));
+                    .store(QuorumFormation.of(peer.name(), peers, featureLevel));
         }
     }
 

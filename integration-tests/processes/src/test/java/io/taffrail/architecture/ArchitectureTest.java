@@ -27,7 +27,7 @@ import com.tngtech.archunit.lang.ArchCondition;
 import com.tngtech.archunit.lang.ArchRule;
 import io.taffrail.broker.replication.api.ReadableReplica;
 import io.taffrail.client.TaffrailClient;
-import io.taffrail.client.control.Reply;
+import io.taffrail.client.control.AdminReply;
 import io.taffrail.model.Clock;
 import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
@@ -413,7 +413,7 @@ class ArchitectureTest {
                     .that()
                     .resideInAnyPackage("io.taffrail.client", "io.taffrail.client.admin")
                     .should()
-                    .dependOnClassesThat(belongToAnyOf(Reply.class))
+                    .dependOnClassesThat(belongToAnyOf(AdminReply.class))
                     .because("they hold messages of protobuf");
 
     @ArchTest

@@ -3,7 +3,7 @@ package io.taffrail.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.cli.node.DevAuthority;
+import io.taffrail.cli.node.DevCertificateAuthority;
 import io.taffrail.client.ClientSettings;
 import io.taffrail.client.Credentials;
 import io.taffrail.client.admin.NewTopic;
@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SecuredClusterIT {
     @Test
     void replicatesForAClientWithRules(@TempDir Path folder) throws Exception {
-        DevAuthority authority = DevAuthority.create(folder);
+        DevCertificateAuthority authority = DevCertificateAuthority.create(folder);
         Credentials node = authority.issueNode("node");
         Path ca = node.tlsCa().orElseThrow();
         Path certificate = node.tlsCert().orElseThrow();

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.cli.access.Password;
 import io.taffrail.cli.access.PasswordChanges;
-import io.taffrail.cli.node.DevAuthority;
+import io.taffrail.cli.node.DevCertificateAuthority;
 import io.taffrail.client.Credentials;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.model.HostPort;
@@ -221,7 +221,7 @@ abstract class KafkaUserTests {
     @Test
     void aDroppedCaEndsTheConnectionsOfItsCertificates(@TempDir Path folder) throws Exception {
         Credentials former =
-                DevAuthority.create(folder)
+                DevCertificateAuthority.create(folder)
                         .issueClient("admin")
                         .withCa(node.own().tlsCa().orElseThrow());
         HostPort address = HostPort.parse((String) inNode.common().get("bootstrap.servers"));

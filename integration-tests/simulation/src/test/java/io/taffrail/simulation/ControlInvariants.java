@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
-import io.taffrail.controller.decide.Command;
-import io.taffrail.controller.decide.Command.AlterPartition;
-import io.taffrail.controller.decide.Command.Proposal;
+import io.taffrail.controller.decide.CommandResult;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.decide.Decision;
+import io.taffrail.controller.decide.MetadataCommand;
+import io.taffrail.controller.decide.MetadataCommand.AlterPartition;
+import io.taffrail.controller.decide.MetadataCommand.Proposal;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
@@ -34,13 +34,13 @@ final class ControlInvariants {
     /** Returns the same decisions, and checks each of them. */
     Decisions observed(Decisions decisions) {
         return (state, command, at, timeMs) -> {
-            Decision decision = decisions.decide(state, command, at, timeMs);
+            CommandResult decision = decisions.decide(state, command, at, timeMs);
             check(state, command, decision);
             return decision;
         };
     }
 
-    private void check(ControllerState state, Command command, Decision decision) {
+    private void check(ControllerState state, MetadataCommand command, CommandResult decision) {
         MetadataImage image = state.image();
         for (MetadataChange change : decision.changes()) {
             MetadataImage before = image;
@@ -54,7 +54,7 @@ final class ControlInvariants {
     }
 
     private void check(
-            PartitionEntry from, PartitionEntry to, MetadataImage image, Command command) {
+            PartitionEntry from, PartitionEntry to, MetadataImage image, MetadataCommand command) {
         List<String> wrong = new ArrayList<>();
         boolean elected = !to.leader().equals(from.leader());
         if (to.leaderEpoch() < from.leaderEpoch() + (elected ? 1 : 0)
@@ -98,7 +98,7 @@ final class ControlInvariants {
     }
 
     private static boolean isProposed(
-            int joined, PartitionEntry from, MetadataImage image, Command command) {
+            int joined, PartitionEntry from, MetadataImage image, MetadataCommand command) {
         return command instanceof AlterPartition alter
                 && from.isLedBy(alter.brokerId())
                 && isRegistered(image, alter.brokerId(), alter.brokerEpoch())

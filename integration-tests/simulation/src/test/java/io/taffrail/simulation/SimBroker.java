@@ -12,8 +12,8 @@ import io.taffrail.broker.node.config.ConfigException;
 import io.taffrail.broker.node.config.NodeConfig;
 import io.taffrail.broker.replication.decide.LeaderState;
 import io.taffrail.broker.replication.decide.LeadershipStart;
-import io.taffrail.broker.replication.decide.ReplicaRules;
-import io.taffrail.broker.replication.tier.TierPlan;
+import io.taffrail.broker.replication.decide.ReplicaStateFactory;
+import io.taffrail.broker.replication.tier.TieredPartitionDecisions;
 import io.taffrail.broker.state.directory.DataDirectory;
 import io.taffrail.broker.state.directory.DataDirectoryException;
 import io.taffrail.broker.state.directory.StoppedDirectory;
@@ -70,7 +70,7 @@ public final class SimBroker extends SimNode {
     private final SimMachine machine;
     private final Map<String, String> ownSettings = new TreeMap<>();
     private UnaryOperator<FileSystem> diskView;
-    private Supplier<ReplicaRules> rules;
+    private Supplier<ReplicaStateFactory> rules;
     private Optional<Broker> broker = Optional.empty();
     private CoordinatorRules coordinatorRules = CoordinatorRules.PROTOCOL;
     private BackupPlan backupPlan = new BackupPlan();
@@ -213,7 +213,7 @@ public final class SimBroker extends SimNode {
                         world().network().channelsOf(host(), started),
                         ServingPath.COPIED,
                         invariants.observed(rules.get(), this),
-                        tiers.map(SimTiers::plan).orElseGet(TierPlan::new),
+                        tiers.map(SimTiers::plan).orElseGet(TieredPartitionDecisions::new),
                         backupPlan,
                         bug.images(),
                         group.map(present -> present.rules(this)).orElse(coordinatorRules),

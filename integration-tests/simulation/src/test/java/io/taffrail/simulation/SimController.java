@@ -6,8 +6,8 @@ import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.taffrail.controller.ControllerPeer;
 import io.taffrail.controller.ControllerSettings;
-import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.controller.service.ControllerExecutors;
 import io.taffrail.controller.service.ControllerServices;
 import io.taffrail.controller.service.PortProbe;
@@ -19,7 +19,7 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.ReplicaLimits;
 import io.taffrail.model.config.TopicDefaults;
-import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.recovery.SurvivingNodeReport;
 import io.taffrail.simulation.planted.PlantedBug;
 import io.taffrail.simulation.planted.SwallowedReports;
 import io.taffrail.simulation.raft.SimRaft;
@@ -118,8 +118,8 @@ public final class SimController extends SimNode {
     }
 
     /** Returns the report for a recovery, as if its log ended with {@code known}. */
-    public Survivor report(String clusterId, MetadataImage known) {
-        return new Survivor(
+    public SurvivingNodeReport report(String clusterId, MetadataImage known) {
+        return new SurvivingNodeReport(
                 clusterId,
                 id(),
                 directoryId,
@@ -132,7 +132,7 @@ public final class SimController extends SimNode {
     }
 
     /** Appends a command to the log of the active controller. */
-    public CompletableFuture<?> submit(Command command) {
+    public CompletableFuture<?> submit(MetadataCommand command) {
         return services.orElseThrow().quorum().submit(command, clock().wallMs());
     }
 

@@ -4,7 +4,7 @@ package io.taffrail.simulation;
 import io.taffrail.broker.replication.decide.FollowerState;
 import io.taffrail.broker.replication.decide.LeaderState;
 import io.taffrail.broker.replication.decide.LeadershipStart;
-import io.taffrail.broker.replication.decide.ReplicaRules;
+import io.taffrail.broker.replication.decide.ReplicaStateFactory;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;
 import io.taffrail.logstore.PartitionLog;
@@ -12,7 +12,7 @@ import io.taffrail.model.BrokenInvariantException;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
-import io.taffrail.model.tier.Unfilled;
+import io.taffrail.model.tier.PendingRestoreRange;
 import io.taffrail.simulation.groups.SimGroup;
 import io.taffrail.simulation.raft.Decisions;
 import java.io.ByteArrayOutputStream;
@@ -117,8 +117,8 @@ public final class SimInvariants {
     }
 
     /** Returns the same rules, and checks the leaders that they create. */
-    ReplicaRules observed(ReplicaRules rules, SimBroker broker) {
-        return new ReplicaRules() {
+    ReplicaStateFactory observed(ReplicaStateFactory rules, SimBroker broker) {
+        return new ReplicaStateFactory() {
             @Override
             public LeaderState leader(LeadershipStart start) {
                 LeaderState state = rules.leader(start);
@@ -232,7 +232,7 @@ public final class SimInvariants {
                 listed.tiers()
                         .backups()
                         .unfilledOf(entry.topicId(), entry.partition())
-                        .map(Unfilled::startOffset)
+                        .map(PendingRestoreRange::startOffset)
                         .orElse(0L));
     }
 

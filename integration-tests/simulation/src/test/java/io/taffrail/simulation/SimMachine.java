@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
-import io.taffrail.broker.state.directory.Machine;
+import io.taffrail.broker.state.directory.HostMachine;
 import io.taffrail.simulation.planted.PlantedBug;
 import java.io.Closeable;
 import java.nio.file.Path;
@@ -9,7 +9,7 @@ import java.util.Optional;
 import java.util.UUID;
 
 /** Machine of a broker. It gets a new boot id with each power cut. */
-final class SimMachine implements Machine {
+final class SimMachine implements HostMachine {
     private final SimWorld world;
     private final PlantedBug bug;
     private final UUID onlyId;

@@ -3,8 +3,8 @@ package io.taffrail.simulation;
 
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.TopicId;
-import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.batch.TransactionMarkers;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import java.nio.ByteBuffer;
@@ -86,7 +86,9 @@ final class StoredDataInvariants {
                             RecordBatchLayout.producerId(entries, at),
                             RecordBatchLayout.producerEpoch(entries, at),
                             RecordBatchLayout.baseSequence(entries, at));
-            if (batch.producerId() != 0 && !Markers.isMarker(entries, at) && !stored.add(batch)) {
+            if (batch.producerId() != 0
+                    && !TransactionMarkers.isMarker(entries, at)
+                    && !stored.add(batch)) {
                 violated.accept("I9: %s is stored twice in %s".formatted(batch, entry));
             }
             at += RecordBatchLayout.entryBytes(entries, at);

@@ -3,9 +3,9 @@ package io.taffrail.simulation;
 
 import io.taffrail.api.internal.v1.TierChunk;
 import io.taffrail.api.internal.v1.TierNode;
-import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
+import io.taffrail.model.batch.TransactionMarkers;
 import io.taffrail.tier.bucket.PartitionObjects;
 import io.taffrail.tier.store.StoreException;
 import java.nio.ByteBuffer;
@@ -70,7 +70,7 @@ public record StoredRecord(
                         RecordBatchLayout.baseSequence(entry, 0));
         long last = RecordBatchLayout.lastOffset(entry, 0);
         for (long offset = RecordBatchLayout.baseOffset(entry, 0); offset <= last; offset++) {
-            boolean isRecord = !Markers.isMarker(entry, 0) && cursor.next();
+            boolean isRecord = !TransactionMarkers.isMarker(entry, 0) && cursor.next();
             records.add(
                     new StoredRecord(
                             offset,

@@ -5,8 +5,8 @@ import static io.taffrail.logstore.SampleBatches.PARTITION;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.logstore.producer.ProducerLimit;
+import io.taffrail.logstore.transaction.OpenTransactionPart;
 import io.taffrail.logstore.transaction.TransactionId;
-import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.batch.RecordBatchLayout;
@@ -92,7 +92,7 @@ final class AbortHistory {
                 .toList();
     }
 
-    private Optional<UndecidedShare> shareOf(int writer) {
+    private Optional<OpenTransactionPart> shareOf(int writer) {
         return log.openTransactions().stream()
                 .filter(open -> open.writerId() == WriterIds.of(1, 0, writer))
                 .findFirst();
@@ -124,7 +124,7 @@ final class AbortHistory {
 
     /** Commits the first batches of a writer's transaction, and aborts the others. */
     void end(int writer, int batches) throws IOException {
-        UndecidedShare open = shareOf(writer).orElseThrow();
+        OpenTransactionPart open = shareOf(writer).orElseThrow();
         written.put(log.logEndOffset(), new Written(open.id(), 2 * batches, true));
         assertThat(
                         log.appendMarker(

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.taffrail.logstore.LogSlice.SliceRevokedException;
 import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.producer.ProducerSnapshot;
-import io.taffrail.logstore.recovery.Checkpoint;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
 import io.taffrail.logstore.transaction.AbortFile;
 import io.taffrail.logstore.transaction.AbortedRanges;
 import io.taffrail.testsupport.PowerCut;
@@ -102,7 +102,7 @@ class AbortIndexTest {
     void aLogWithoutCheckpointOrSnapshotsShowsNoAbortedRecord() throws IOException {
         AbortHistory history = history(LARGE, 20);
         history.log.advanceLogStart(118);
-        for (String suffix : new String[] {Checkpoint.FILE_NAME, ProducerSnapshot.SUFFIX}) {
+        for (String suffix : new String[] {LogCheckpointFile.FILE_NAME, ProducerSnapshot.SUFFIX}) {
             history.log.close();
             history.files(suffix).forEach(history.disk::deleteQuietly);
             history.open();

@@ -3,7 +3,7 @@ package io.taffrail.logstore;
 
 import io.taffrail.logstore.compaction.TombstoneAges;
 import io.taffrail.logstore.files.FileSystem;
-import io.taffrail.logstore.recovery.Checkpoint;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
 import io.taffrail.testsupport.ForwardingFileSystem;
 import io.taffrail.testsupport.SimulatedDisk;
 import java.io.IOException;
@@ -60,21 +60,21 @@ enum JournalBug {
 
         @Override
         public void rename(Path from, Path to) throws IOException {
-            Optional<Checkpoint> old =
-                    to.endsWith(Checkpoint.FILE_NAME)
-                            ? Checkpoint.readIfIntact(disk, to.getParent())
+            Optional<LogCheckpointFile> old =
+                    to.endsWith(LogCheckpointFile.FILE_NAME)
+                            ? LogCheckpointFile.readIfIntact(disk, to.getParent())
                             : Optional.empty();
             super.rename(from, to);
-            if (old.filter(Checkpoint::dependsOnJournal).isPresent()) {
-                Checkpoint now = Checkpoint.read(disk, to.getParent()).orElseThrow();
+            if (old.filter(LogCheckpointFile::dependsOnJournal).isPresent()) {
+                LogCheckpointFile now = LogCheckpointFile.read(disk, to.getParent()).orElseThrow();
                 if (!now.dependsOnJournal()) {
                     withKey(now, old.get().journalKey()).write(disk, to.getParent());
                 }
             }
         }
 
-        private static Checkpoint withKey(Checkpoint of, long key) {
-            return new Checkpoint(
+        private static LogCheckpointFile withKey(LogCheckpointFile of, long key) {
+            return new LogCheckpointFile(
                     of.partition(),
                     of.recoveryPoint(),
                     of.logStartOffset(),

@@ -12,8 +12,8 @@ import io.taffrail.logstore.inspect.LogFiles;
 import io.taffrail.logstore.inspect.LogVerifier;
 import io.taffrail.logstore.journal.JournalStatus;
 import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
+import io.taffrail.logstore.transaction.OpenTransactionPart;
 import io.taffrail.logstore.transaction.TransactionId;
-import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.batch.WriterIds;
@@ -827,7 +827,7 @@ class JournalTest {
             assertThat(log.logEndOffset()).isEqualTo(10);
             assertThat(log.visibility(10).endOffset()).isEqualTo(8);
             assertThat(log.openTransactions())
-                    .extracting(UndecidedShare::writerId)
+                    .extracting(OpenTransactionPart::writerId)
                     .containsExactly(open);
         }
     }

@@ -10,10 +10,10 @@ import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
 import io.taffrail.logstore.recovery.DamagedRange;
+import io.taffrail.logstore.recovery.LossSuspicion;
 import io.taffrail.logstore.recovery.NewerFormatException;
 import io.taffrail.logstore.recovery.RecoveryReport;
 import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
-import io.taffrail.logstore.recovery.Suspicion;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.RecordBatchLayout;
@@ -168,7 +168,7 @@ class LogDamageTest {
 
     @ParameterizedTest
     @CsvSource({"JOURNAL_LOST, true", "END_LOST, true", "TAIL_TRUNCATED, false"})
-    void reportSaysWhetherASuspicionIsALoss(Suspicion suspicion, boolean isLoss)
+    void reportSaysWhetherASuspicionIsALoss(LossSuspicion suspicion, boolean isLoss)
             throws IOException {
         StoredLog stored = new StoredLog(Left.CLOSED);
         suspicion.mark(stored.disk, StoredLog.DIRECTORY);

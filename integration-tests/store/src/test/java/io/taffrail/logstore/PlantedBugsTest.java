@@ -9,8 +9,8 @@ import io.taffrail.logstore.CrashRun.Lies;
 import io.taffrail.logstore.epoch.LeaderEpochs;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
-import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.FsyncedEnd;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
 import io.taffrail.logstore.recovery.RecoveryReport;
 import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
 import io.taffrail.model.TopicId;
@@ -126,7 +126,7 @@ class PlantedBugsTest {
 
         LogLife blind = withDamagedTail();
         blind.disk.deleteQuietly(LogLife.DIRECTORY.resolve(FsyncedEnd.FILE_NAME));
-        blind.disk.deleteQuietly(LogLife.DIRECTORY.resolve(Checkpoint.FILE_NAME));
+        blind.disk.deleteQuietly(LogLife.DIRECTORY.resolve(LogCheckpointFile.FILE_NAME));
         assertThatThrownBy(() -> CrashVerdict.openAndJudge(blind))
                 .isInstanceOf(AssertionError.class)
                 .hasMessageContaining(LOST);

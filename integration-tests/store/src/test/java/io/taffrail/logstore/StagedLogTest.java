@@ -3,8 +3,8 @@ package io.taffrail.logstore;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.logstore.transaction.UndecidedShare;
-import io.taffrail.model.batch.Markers;
+import io.taffrail.logstore.transaction.OpenTransactionPart;
+import io.taffrail.model.batch.TransactionMarkers;
 import io.taffrail.model.batch.WriterIds;
 import java.io.IOException;
 import java.util.OptionalLong;
@@ -24,7 +24,7 @@ class StagedLogTest {
 
     private AppendResult write(int sequence, String... records) throws IOException {
         return table.log.appendAsLeader(
-                SampleBatches.batch(WRITER, Markers.STAGED, sequence, records), 0);
+                SampleBatches.batch(WRITER, TransactionMarkers.STAGED, sequence, records), 0);
     }
 
     private void end(long firstOffset, boolean commits) throws IOException {
@@ -42,7 +42,7 @@ class StagedLogTest {
 
         assertThat(table.log.openTransactions())
                 .singleElement()
-                .extracting(UndecidedShare::firstOffset)
+                .extracting(OpenTransactionPart::firstOffset)
                 .isEqualTo(2L);
     }
 

@@ -5,7 +5,7 @@ import static io.taffrail.logstore.CompactedTable.DAY;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.logstore.compaction.CompactionSwap;
-import io.taffrail.logstore.recovery.Checkpoint;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
 import io.taffrail.logstore.transaction.TransactionId;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.batch.WriterIds;
@@ -107,8 +107,9 @@ class TombstoneTest {
     void itAgesFromTheOpeningIfTheCheckpointHasNoAges() throws IOException {
         table.compact();
         table.log.close();
-        Checkpoint stored = Checkpoint.read(table.disk, table.log.directory()).orElseThrow();
-        new Checkpoint(
+        LogCheckpointFile stored =
+                LogCheckpointFile.read(table.disk, table.log.directory()).orElseThrow();
+        new LogCheckpointFile(
                         stored.partition(),
                         stored.recoveryPoint(),
                         stored.logStartOffset(),

@@ -14,12 +14,12 @@ import io.taffrail.model.recovery.ClusterLineage;
 import io.taffrail.model.tier.BackupChange.Kept;
 import io.taffrail.model.tier.BackupPoint;
 import io.taffrail.testsupport.SimulatedStore;
-import io.taffrail.tier.backup.BackupKeys;
+import io.taffrail.tier.backup.BackupObjectKeys;
+import io.taffrail.tier.backup.BackupSeries;
 import io.taffrail.tier.backup.BackupStore;
 import io.taffrail.tier.backup.BackupSweep;
-import io.taffrail.tier.backup.PointCheck;
-import io.taffrail.tier.backup.Series;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.backup.RecoveryPointVerifier;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.StoreException;
 import java.io.IOException;
 import java.nio.ByteBuffer;
@@ -40,7 +40,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 class BackupStoreTest {
     private static final UUID CLUSTER = new UUID(1, 1);
     private static final UUID OTHER = new UUID(2, 2);
-    private static final BackupKeys KEYS = new BackupKeys(CLUSTER);
+    private static final BackupObjectKeys KEYS = new BackupObjectKeys(CLUSTER);
 
     private final SimulatedStore store = new SimulatedStore(new Random(1));
     private final BackupStore backups = new BackupStore(store, 1 << 20);
@@ -56,7 +56,7 @@ class BackupStoreTest {
             byte[] bytes = ("entries of " + attempt).getBytes(StandardCharsets.UTF_8);
             CRC32C checksum = new CRC32C();
             checksum.update(bytes);
-            store.put(new BackupKeys(cluster).of(name(attempt)), Content.of(bytes));
+            store.put(new BackupObjectKeys(cluster).of(name(attempt)), ObjectContent.of(bytes));
             log.addPiecesBuilder()
                     .setObject(name(attempt))
                     .setObjectBytes(bytes.length)
@@ -79,7 +79,7 @@ class BackupStoreTest {
     }
 
     private List<String> holes(BackupPoint point, boolean downloads) throws StoreException {
-        return PointCheck.after(backups, CLUSTER, Runnable::run, 1)
+        return RecoveryPointVerifier.after(backups, CLUSTER, Runnable::run, 1)
                 .holes(backups.index(point).getTopicsList(), any -> downloads)
                 .join()
                 .stream()
@@ -97,7 +97,7 @@ class BackupStoreTest {
     @Test
     void eachFlippedBitOfAnIndexIsFound() throws StoreException {
         BackupPoint point = put(CLUSTER, 1, 1);
-        String key = BackupKeys.of(point);
+        String key = BackupObjectKeys.of(point);
         for (int at = store.getWhole(key, 1 << 20).limit() - 1; at >= 0; at--) {
             store.flipBit(key, at);
             requireRefusal(point, StoreException.Kind.DAMAGED, key);
@@ -108,10 +108,10 @@ class BackupStoreTest {
     @Test
     void theIndexOfAnotherPointIsRefused() throws StoreException {
         BackupPoint own = put(CLUSTER, 1, 1);
-        ByteBuffer foreign = store.getWhole(BackupKeys.of(put(OTHER, 1, 1)), 1 << 20);
+        ByteBuffer foreign = store.getWhole(BackupObjectKeys.of(put(OTHER, 1, 1)), 1 << 20);
         byte[] bytes = new byte[foreign.remaining()];
         foreign.get(bytes);
-        store.put(BackupKeys.of(own), Content.of(bytes));
+        store.put(BackupObjectKeys.of(own), ObjectContent.of(bytes));
 
         requireRefusal(own, StoreException.Kind.DAMAGED, "is a copy of");
     }
@@ -132,7 +132,7 @@ class BackupStoreTest {
         assertThat(holes(point, true)).isEmpty();
 
         store.delete(KEYS.of(name(1)));
-        store.put(KEYS.of(name(2)), Content.of(new byte[3]));
+        store.put(KEYS.of(name(2)), ObjectContent.of(new byte[3]));
         store.flipBit(KEYS.of(name(4)), 5);
 
         assertThat(holes(point, false)).hasSize(2);
@@ -146,7 +146,8 @@ class BackupStoreTest {
     @Test
     void anOutageIsNoHole() throws StoreException {
         List<BackupTopic> topics = backups.index(put(CLUSTER, 1, 1)).getTopicsList();
-        PointCheck check = PointCheck.after(backups, CLUSTER, Runnable::run, 1);
+        RecoveryPointVerifier check =
+                RecoveryPointVerifier.after(backups, CLUSTER, Runnable::run, 1);
         store.down(true);
 
         assertThat(check.holes(topics, any -> true)).isCompletedExceptionally();
@@ -158,10 +159,10 @@ class BackupStoreTest {
         BackupPoint oldest = put(CLUSTER, 3, 1, 3);
         BackupPoint newest = put(CLUSTER, 5, 1, 4, 5);
         put(OTHER, 1, 1);
-        store.put(KEYS.folder() + "data/notes.txt", Content.of(new byte[1]));
+        store.put(KEYS.folder() + "data/notes.txt", ObjectContent.of(new byte[1]));
         store.delete(KEYS.of(name(4)));
         Set<String> left = new TreeSet<>(store.keys());
-        left.removeAll(Set.of(BackupKeys.of(expired), KEYS.of(name(2))));
+        left.removeAll(Set.of(BackupObjectKeys.of(expired), KEYS.of(name(2))));
 
         assertThat(
                         new BackupSweep(backups, CLUSTER)
@@ -178,7 +179,7 @@ class BackupStoreTest {
         put(CLUSTER, 1, 1);
         BackupPoint point = put(CLUSTER, 2, 2);
         BackupSweep sweep = new BackupSweep(backups, CLUSTER);
-        store.flipBit(BackupKeys.of(point), 20);
+        store.flipBit(BackupObjectKeys.of(point), 20);
         backups.markersOf(CLUSTER).create(OTHER);
         assertThatThrownBy(() -> sweep.deleteUpTo(2)).hasMessageContaining("--take-over");
         backups.markersOf(CLUSTER).delete(OTHER);
@@ -201,12 +202,12 @@ class BackupStoreTest {
     void theChoiceOfAClusterIsNeverGuessed() throws IOException {
         put(CLUSTER, 1, 1);
         put(OTHER, 2, 2);
-        assertThatThrownBy(() -> Series.choose(backups.allSeries(), Optional.empty(), "here"))
+        assertThatThrownBy(() -> BackupSeries.choose(backups.allSeries(), Optional.empty(), "here"))
                 .hasMessageContainingAll("--from", CLUSTER.toString(), OTHER.toString());
 
         backups.markersOf(OTHER).create(CLUSTER);
 
-        Series chosen = Series.choose(backups.allSeries(), Optional.empty(), "here");
+        BackupSeries chosen = BackupSeries.choose(backups.allSeries(), Optional.empty(), "here");
         assertThat(chosen.clusterId()).isEqualTo(CLUSTER);
         assertThat(chosen.upTo(Optional.of(Instant.ofEpochSecond(1)))).hasSize(1);
         assertThatThrownBy(() -> chosen.upTo(Optional.of(Instant.EPOCH)))
@@ -224,7 +225,8 @@ class BackupStoreTest {
         BackupPoint hourly = put(CLUSTER, 5, 4, 5);
         BackupPoint newest = put(CLUSTER, 6, 4, 6);
         Set<String> left = new TreeSet<>(store.keys());
-        left.removeAll(Set.of(BackupKeys.of(first), BackupKeys.of(second), KEYS.of(name(3))));
+        left.removeAll(
+                Set.of(BackupObjectKeys.of(first), BackupObjectKeys.of(second), KEYS.of(name(3))));
 
         assertThat(
                         new BackupSweep(backups, CLUSTER)
@@ -261,12 +263,12 @@ class BackupStoreTest {
         UUID recovered = ClusterLineage.successor(CLUSTER.toString(), "test");
         BackupPoint known = put(CLUSTER, 1, 1);
         put(recovered, 2, 2);
-        assertThat(Series.choose(backups.allSeries(), Optional.empty(), "here").clusterId())
+        assertThat(BackupSeries.choose(backups.allSeries(), Optional.empty(), "here").clusterId())
                 .isEqualTo(recovered);
 
         BackupPoint later = put(CLUSTER, 3, 1);
 
-        assertThatThrownBy(() -> Series.choose(backups.allSeries(), Optional.empty(), "here"))
+        assertThatThrownBy(() -> BackupSeries.choose(backups.allSeries(), Optional.empty(), "here"))
                 .hasMessageContaining("2 clusters");
         BackupSweep sweep = new BackupSweep(backups, recovered);
         assertThat(sweep.deleteRecovered(known)).isZero();

@@ -9,12 +9,12 @@ import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TierState;
 import io.taffrail.model.tier.TopicTier;
 import io.taffrail.testsupport.SimulatedStore;
-import io.taffrail.tier.bucket.Bucket;
 import io.taffrail.tier.bucket.PartitionCheck;
 import io.taffrail.tier.bucket.PartitionSurvey;
 import io.taffrail.tier.bucket.StoredTopic;
+import io.taffrail.tier.bucket.TierCatalog;
 import io.taffrail.tier.format.ObjectKey;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.write.ManifestUpdate;
 import io.taffrail.tier.write.RestoredManifest;
 import io.taffrail.tier.write.TierRemoval;
@@ -84,7 +84,7 @@ class BucketTest {
         String slow = put(uploaded.nextName());
         String ofNextLeader = put(new ObjectName(uploaded.tier.tierId(), 1, 0));
         String foreign = ObjectKey.Kind.DATA.folderIn(uploaded.tier.tierId(), 0) + "notes.txt";
-        store.put(foreign, Content.of(new byte[1]));
+        store.put(foreign, ObjectContent.of(new byte[1]));
 
         var _ = Sweeps.run(uploaded.objects, uploaded.tier, uploaded.manifest);
 
@@ -93,7 +93,7 @@ class BucketTest {
 
     private String put(ObjectName name) throws IOException {
         String key = new ObjectKey(ObjectKey.Kind.DATA, 0, name).toString();
-        store.put(key, Content.of(new byte[1]));
+        store.put(key, ObjectContent.of(new byte[1]));
         return key;
     }
 
@@ -131,7 +131,7 @@ class BucketTest {
         var _ = Sweeps.run(uploaded.objects, place, expired(place, restored));
 
         assertThat(store.keys()).containsAll(original);
-        Bucket.Contents contents = new Bucket(store, Runnable::run).contents().join();
+        TierCatalog.Contents contents = new TierCatalog(store, Runnable::run).contents().join();
         assertThat(contents.readable()).hasSize(2);
         assertThat(contents.successorOf(uploaded.tier.tierId())).isEmpty();
     }
@@ -162,8 +162,8 @@ class BucketTest {
     @Test
     void aTierWhoseManifestsAreDeletedAfterItWasFoundIsStillListed() throws IOException {
         uploadSegments(1);
-        Bucket bucket = new Bucket(store, Runnable::run);
-        Bucket.Contents found = bucket.contents().join();
+        TierCatalog bucket = new TierCatalog(store, Runnable::run);
+        TierCatalog.Contents found = bucket.contents().join();
         assertThat(bucket.describeAll(found).join().topics()).hasSize(1);
 
         for (String key : store.keys()) {
@@ -172,7 +172,7 @@ class BucketTest {
             }
         }
 
-        Bucket.Inventory inventory = bucket.describeAll(found).join();
+        TierCatalog.Inventory inventory = bucket.describeAll(found).join();
         assertThat(inventory.topics()).isEmpty();
         assertThat(inventory.unreadable()).containsOnlyKeys(uploaded.tier.tierId());
         assertThat(bucket.describe(found.readable().get(0)))
@@ -182,8 +182,8 @@ class BucketTest {
     }
 
     private StoredTopic.Partition describe(TopicTier place) {
-        return new Bucket(store, Runnable::run)
-                .describe(new Bucket.Folder("orders", place, 1))
+        return new TierCatalog(store, Runnable::run)
+                .describe(new TierCatalog.Folder("orders", place, 1))
                 .join()
                 .partitions()
                 .get(0);
@@ -195,7 +195,7 @@ class BucketTest {
         TopicTier place = uploaded.tier.succeededBy(NEXT, 1, true, Optional.of(NEXT));
         TierManifest restored = restore(place);
         assertThat(
-                        new Bucket(store, Runnable::run)
+                        new TierCatalog(store, Runnable::run)
                                 .contents()
                                 .join()
                                 .successorOf(uploaded.tier.tierId()))
@@ -225,10 +225,10 @@ class BucketTest {
     @Test
     void retiredTierLosesItsManifestsFirst() throws IOException {
         uploadSegments(60);
-        store.put("other/file", Content.of(new byte[1]));
+        store.put("other/file", ObjectContent.of(new byte[1]));
 
         assertThat(TierRemoval.deleteSome(store, uploaded.tier.tierId())).isFalse();
-        assertThat(new Bucket(store, Runnable::run).contents().join().readable()).isEmpty();
+        assertThat(new TierCatalog(store, Runnable::run).contents().join().readable()).isEmpty();
 
         while (!TierRemoval.deleteSome(store, uploaded.tier.tierId())) {
             assertThat(store.keys()).contains("other/file");
@@ -241,7 +241,7 @@ class BucketTest {
         uploadSegments(1);
         store.delete(ObjectKey.of(uploaded.manifest).toString());
 
-        assertThat(new Bucket(store, Runnable::run).contents().join().unreadable())
+        assertThat(new TierCatalog(store, Runnable::run).contents().join().unreadable())
                 .containsOnlyKeys(uploaded.tier.tierId());
     }
 
@@ -252,7 +252,7 @@ class BucketTest {
         var _ = Sweeps.run(uploaded.objects, next, restore(next));
 
         assertThat(store.keys()).doesNotContain(ObjectKey.of(uploaded.manifest).toString());
-        assertThat(new Bucket(store, Runnable::run).contents().join().unreadable()).isEmpty();
+        assertThat(new TierCatalog(store, Runnable::run).contents().join().unreadable()).isEmpty();
     }
 
     @Test
@@ -260,7 +260,7 @@ class BucketTest {
         uploadSegments(1);
         store.flipBit(ObjectKey.of(uploaded.manifest).toString(), 20);
 
-        Bucket.Contents contents = new Bucket(store, Runnable::run).contents().join();
+        TierCatalog.Contents contents = new TierCatalog(store, Runnable::run).contents().join();
 
         assertThat(contents.readable()).isEmpty();
         assertThat(contents.unreadable()).containsOnlyKeys(uploaded.tier.tierId());

@@ -8,10 +8,10 @@ import io.taffrail.api.internal.v1.TierNode;
 import io.taffrail.logstore.TimedOffset;
 import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.tier.UploadedLog.Written;
-import io.taffrail.tier.format.Manifests;
-import io.taffrail.tier.read.History;
+import io.taffrail.tier.format.ManifestFormat;
 import io.taffrail.tier.read.NotLoadedException;
-import io.taffrail.tier.read.TimeSearch;
+import io.taffrail.tier.read.TierTimestampSearch;
+import io.taffrail.tier.read.TieredLogReader;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -45,7 +45,7 @@ class HistoryTest {
             }
             uploaded.expected(false)
                     .forEach(record ->
-                            assertThat(Manifests.epochOf(uploaded.manifest, record.offset()))
+                            assertThat(ManifestFormat.epochOf(uploaded.manifest, record.offset()))
                                     .hasValue(record.epoch()));
         }
     }
@@ -53,8 +53,8 @@ class HistoryTest {
     private static void checkSearches(UploadedLog uploaded, boolean committedOnly)
             throws IOException {
         List<Written> expected = uploaded.expected(committedOnly);
-        TimeSearch search =
-                new TimeSearch(
+        TierTimestampSearch search =
+                new TierTimestampSearch(
                         uploaded.history(committedOnly),
                         uploaded.manifest.getLogStartOffset(),
                         TimestampType.CREATE);
@@ -118,7 +118,7 @@ class HistoryTest {
     @Test
     void onlyAReaderThatFinishesAChunkDownloadsAhead() throws IOException {
         UploadedLog uploaded = large();
-        History history = uploaded.history(true);
+        TieredLogReader history = uploaded.history(true);
         long before = uploaded.store.requests();
 
         UploadedLog.loaded(() -> history.read(0, 1));
@@ -136,8 +136,8 @@ class HistoryTest {
         }
         uploaded.upload();
         List<Runnable> requests = new ArrayList<>();
-        History history =
-                new History(
+        TieredLogReader history =
+                new TieredLogReader(
                         uploaded.newCache(requests::add),
                         uploaded.objects,
                         uploaded.manifest,

@@ -12,14 +12,14 @@ import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TierState;
 import io.taffrail.model.tier.TopicTier;
 import io.taffrail.testsupport.SimulatedStore;
-import io.taffrail.tier.bucket.BareTier;
-import io.taffrail.tier.bucket.Bucket;
 import io.taffrail.tier.bucket.PartitionCheck;
 import io.taffrail.tier.bucket.PartitionSurvey;
 import io.taffrail.tier.bucket.StoredTopic;
-import io.taffrail.tier.format.Manifests;
+import io.taffrail.tier.bucket.TierCatalog;
+import io.taffrail.tier.bucket.TierWithoutManifests;
+import io.taffrail.tier.format.ManifestFormat;
 import io.taffrail.tier.format.ObjectKey;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.write.ObjectUpload;
 import io.taffrail.tier.write.RestoredManifest;
 import io.taffrail.tier.write.SegmentUpload;
@@ -91,7 +91,7 @@ class IncompleteRestoreTest {
         assertThat(uploaded.readAll(true))
                 .isEqualTo(rest)
                 .allMatch(each ->
-                        Manifests.epochOf(restored, each.offset())
+                        ManifestFormat.epochOf(restored, each.offset())
                                 .equals(OptionalInt.of(each.epoch())));
         assertThat(state.uploadedEndOffset() - state.logStartOffset() - survey.skippedOffsets())
                 .isEqualTo(rest.size());
@@ -112,7 +112,7 @@ class IncompleteRestoreTest {
             if ((subset & (1 << i)) != 0) {
                 String key = lose(uploaded.manifest.getNodes(i));
                 if (subset % 3 == 0) {
-                    store.put(key, Content.of(new byte[100]));
+                    store.put(key, ObjectContent.of(new byte[100]));
                 }
             }
         }
@@ -165,7 +165,7 @@ class IncompleteRestoreTest {
     void sweepKeepsAnObjectThatArrivesAfterTheRestore() throws IOException {
         String key = lose(uploaded.manifest.getNodes(4));
         TierManifest restored = assertRestoresTheRest();
-        store.put(key, Content.of(new byte[1]));
+        store.put(key, ObjectContent.of(new byte[1]));
 
         assertThat(Sweeps.run(uploaded.objects, place, restored)).isEmpty();
 
@@ -208,8 +208,10 @@ class IncompleteRestoreTest {
         store.delete(ObjectKey.of(uploaded.manifest).toString());
 
         StoredTopic topic =
-                BareTier.describe(
-                                new Bucket(store, Runnable::run), uploaded.tier.tierId(), "orders")
+                TierWithoutManifests.describe(
+                                new TierCatalog(store, Runnable::run),
+                                uploaded.tier.tierId(),
+                                "orders")
                         .join()
                         .orElseThrow();
         TopicTier next = topic.tier().succeededBy(NEXT, 1, true, Optional.of(NEXT));

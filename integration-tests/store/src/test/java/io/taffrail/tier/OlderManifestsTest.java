@@ -9,10 +9,10 @@ import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TierState;
 import io.taffrail.model.tier.TopicTier;
 import io.taffrail.testsupport.SimulatedStore;
-import io.taffrail.tier.bucket.OlderRecords;
+import io.taffrail.tier.bucket.OlderManifestRecords;
 import io.taffrail.tier.bucket.PartitionSurvey;
 import io.taffrail.tier.format.ObjectKey;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.write.RestoredManifest;
 import java.io.IOException;
 import java.util.ArrayList;
@@ -51,7 +51,7 @@ class OlderManifestsTest {
         uploaded.startAt(offset);
         assertThat(older(uploaded.tier)).isEmpty();
         for (Map.Entry<String, byte[]> file : backup.entrySet()) {
-            store.put(file.getKey(), Content.of(file.getValue()));
+            store.put(file.getKey(), ObjectContent.of(file.getValue()));
         }
     }
 
@@ -59,7 +59,7 @@ class OlderManifestsTest {
         return PartitionSurvey.run(uploaded.objects, tier.lineageOf(0));
     }
 
-    private Optional<OlderRecords> older(TopicTier tier) throws IOException {
+    private Optional<OlderManifestRecords> older(TopicTier tier) throws IOException {
         return survey(tier).older();
     }
 
@@ -77,7 +77,7 @@ class OlderManifestsTest {
         long start = uploaded.endOffset() * 2 / 3;
         trimAndPutBack(start);
 
-        OlderRecords older = older(uploaded.tier).orElseThrow();
+        OlderManifestRecords older = older(uploaded.tier).orElseThrow();
 
         assertThat(older.manifest()).isEqualTo(ObjectKey.of(before));
         assertThat(List.of(older.fromOffset(), older.endOffset())).containsExactly(0L, start);
@@ -94,7 +94,9 @@ class OlderManifestsTest {
         for (int i = 0; i < 20; i++) {
             store.delete(uploaded.objects.keyOf(before.getNodes(i)).toString());
         }
-        store.put(uploaded.objects.keyOf(before.getNodes(20)).toString(), Content.of(new byte[1]));
+        store.put(
+                uploaded.objects.keyOf(before.getNodes(20)).toString(),
+                ObjectContent.of(new byte[1]));
         assertThat(older(uploaded.tier).orElseThrow().fromOffset())
                 .isEqualTo(before.getNodes(21).getExtent().getFirstOffset());
 
@@ -158,7 +160,9 @@ class OlderManifestsTest {
         assertThat(Sweeps.run(uploaded.objects, place, restore(place))).isEmpty();
 
         assertThat(store.keys()).containsAll(backup.keySet());
-        assertThat(OlderRecords.warnings("orders", older(place).stream().toList()).toString())
+        assertThat(
+                        OlderManifestRecords.warnings("orders", older(place).stream().toList())
+                                .toString())
                 .contains(ObjectKey.of(before).toString(), "taken-over");
     }
 

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.testsupport.SimulatedClock;
 import io.taffrail.testsupport.SimulatedStore;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.RetryingStore;
 import java.io.IOException;
@@ -25,7 +25,7 @@ class RetryingStoreTest {
     void everyKindOfRequestOutlastsTransientErrors() throws IOException {
         store.failShare(0.3);
         for (int i = 0; i < 50; i++) {
-            retrying.put("a/b", Content.of(new byte[] {7}));
+            retrying.put("a/b", ObjectContent.of(new byte[] {7}));
             assertThat(retrying.get("a/b", 0, 1)).isEqualTo(retrying.getWhole("a/b", 1));
             assertThat(retrying.folders("")).containsExactly("a");
             retrying.delete("a/b");

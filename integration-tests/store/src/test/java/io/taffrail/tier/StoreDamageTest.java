@@ -13,10 +13,10 @@ import io.taffrail.testsupport.SimulatedStore;
 import io.taffrail.tier.UploadedLog.Written;
 import io.taffrail.tier.bucket.PartitionCheck;
 import io.taffrail.tier.bucket.PartitionObjects;
-import io.taffrail.tier.format.Manifests;
+import io.taffrail.tier.format.ManifestFormat;
 import io.taffrail.tier.format.ObjectKey;
-import io.taffrail.tier.read.History;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.read.TieredLogReader;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import java.io.IOException;
@@ -75,7 +75,7 @@ class StoreDamageTest {
         List<Written> found = new ArrayList<>();
         try {
             uploaded.read(
-                    new History(
+                    new TieredLogReader(
                             uploaded.newCache(), objects, objects.manifest(uploaded.pointer), true),
                     0,
                     found);
@@ -114,8 +114,8 @@ class StoreDamageTest {
         String key = ObjectKey.of(uploaded.manifest).toString();
         uploaded.store.put(
                 key,
-                Content.of(
-                        Manifests.encode(
+                ObjectContent.of(
+                        ManifestFormat.encode(
                                 uploaded.manifest.toBuilder().setLogStartOffset(3).build())));
 
         assertThatThrownBy(() -> uploaded.objects.manifest(uploaded.pointer))

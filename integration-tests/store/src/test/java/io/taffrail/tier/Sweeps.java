@@ -6,7 +6,7 @@ import io.taffrail.model.tier.TopicTier;
 import io.taffrail.tier.bucket.PartitionObjects;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.StoreException;
-import io.taffrail.tier.write.Sweep;
+import io.taffrail.tier.write.TierSweep;
 import java.util.List;
 import java.util.Optional;
 
@@ -17,12 +17,12 @@ final class Sweeps {
     /** Sweeps a partition, and returns the missing objects. */
     static List<ObjectKey> run(PartitionObjects objects, TopicTier tier, TierManifest committed)
             throws StoreException {
-        return Sweep.partition(
+        return TierSweep.partition(
                         objects,
                         tier,
                         committed,
                         Optional.of(committed),
-                        Sweep.Cleared.notedIn(committed))
+                        TierSweep.Cleared.notedIn(committed))
                 .missing();
     }
 }

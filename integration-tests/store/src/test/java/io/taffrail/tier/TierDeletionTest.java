@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TopicTier;
 import io.taffrail.testsupport.SimulatedStore;
-import io.taffrail.tier.bucket.Bucket;
 import io.taffrail.tier.bucket.PartitionSurvey;
 import io.taffrail.tier.bucket.TakeOverMarker;
+import io.taffrail.tier.bucket.TierCatalog;
 import io.taffrail.tier.format.ObjectKey;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.write.RestoredManifest;
@@ -63,7 +63,7 @@ class TierDeletionTest {
 
     private void putBack(List<String> keys) throws IOException {
         for (String key : keys) {
-            store.put(key, Content.of(backup.getWhole(key, 1 << 20).array()));
+            store.put(key, ObjectContent.of(backup.getWhole(key, 1 << 20).array()));
         }
     }
 
@@ -101,7 +101,7 @@ class TierDeletionTest {
         finish(deletion());
         store.put(
                 new ObjectKey(ObjectKey.Kind.DATA, 0, uploaded.nextName()).toString(),
-                Content.of(new byte[1]));
+                ObjectContent.of(new byte[1]));
         assertThat(finish(deletion())).isEqualTo(State.EMPTIED);
 
         for (String key : backup.keys()) {
@@ -172,7 +172,7 @@ class TierDeletionTest {
     }
 
     private TierRemoval removal(TierId id) throws IOException {
-        return TierRemoval.plan(store, new Bucket(store, Runnable::run).contents().join(), id);
+        return TierRemoval.plan(store, new TierCatalog(store, Runnable::run).contents().join(), id);
     }
 
     @Test

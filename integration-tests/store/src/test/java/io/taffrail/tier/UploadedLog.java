@@ -26,21 +26,21 @@ import io.taffrail.model.batch.RecordBatchBuilder;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
 import io.taffrail.model.batch.WriterIds;
+import io.taffrail.model.tier.ManifestPointer;
 import io.taffrail.model.tier.ObjectName;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TopicTier;
-import io.taffrail.model.tier.Uploaded;
 import io.taffrail.testsupport.SimulatedClock;
 import io.taffrail.testsupport.SimulatedDisk;
 import io.taffrail.testsupport.SimulatedProcess;
 import io.taffrail.testsupport.SimulatedScheduler;
 import io.taffrail.testsupport.SimulatedStore;
 import io.taffrail.tier.bucket.PartitionObjects;
-import io.taffrail.tier.format.Manifests;
+import io.taffrail.tier.format.ManifestFormat;
 import io.taffrail.tier.format.ObjectKey;
-import io.taffrail.tier.read.History;
 import io.taffrail.tier.read.NotLoadedException;
 import io.taffrail.tier.read.TierCache;
+import io.taffrail.tier.read.TieredLogReader;
 import io.taffrail.tier.write.ManifestUpdate;
 import io.taffrail.tier.write.ObjectUpload;
 import io.taffrail.tier.write.SegmentUpload;
@@ -81,8 +81,8 @@ final class UploadedLog {
     private int transactions;
     private long counter;
     int epoch;
-    TierManifest manifest = Manifests.empty(0);
-    Uploaded pointer;
+    TierManifest manifest = ManifestFormat.empty(0);
+    ManifestPointer pointer;
 
     UploadedLog(long seed, int segmentBytes) throws IOException {
         random = new Random(seed);
@@ -247,8 +247,8 @@ final class UploadedLog {
                 .toList();
     }
 
-    History history(boolean committedOnly) {
-        return new History(cache, objects, manifest, committedOnly);
+    TieredLogReader history(boolean committedOnly) {
+        return new TieredLogReader(cache, objects, manifest, committedOnly);
     }
 
     /** Call that may need downloads. */
@@ -271,10 +271,11 @@ final class UploadedLog {
     }
 
     /** Adds the records of a history to {@code found}, with reads of random sizes. */
-    void read(History history, long fromOffset, List<Written> found) throws IOException {
+    void read(TieredLogReader history, long fromOffset, List<Written> found) throws IOException {
         for (long next = fromOffset; next < history.endOffset(); ) {
             long from = next;
-            History.Entries entries = loaded(() -> history.read(from, 1 << random.nextInt(22)));
+            TieredLogReader.Entries entries =
+                    loaded(() -> history.read(from, 1 << random.nextInt(22)));
             assertThat(entries.nextOffset()).isGreaterThan(from);
             collect(entries.bytes(), from, found);
             next = entries.nextOffset();

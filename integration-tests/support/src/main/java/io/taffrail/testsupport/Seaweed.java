@@ -3,7 +3,7 @@ package io.taffrail.testsupport;
 
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.tier.store.AccessKey;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreSettings;
 import java.io.File;
@@ -215,9 +215,11 @@ public final class Seaweed implements AutoCloseable {
             while (true) {
                 try {
                     createBucket(BUCKET);
-                    store.put("ready", Content.of(new byte[1 << 20])); // large enough for a volume
+                    store.put(
+                            "ready",
+                            ObjectContent.of(new byte[1 << 20])); // large enough for a volume
                     // Once it has a volume, a new master holds up writes for 15 s.
-                    store.put("ready", Content.of(new byte[1 << 20]));
+                    store.put("ready", ObjectContent.of(new byte[1 << 20]));
                     store.delete("ready");
                     return;
                 } catch (IOException e) {

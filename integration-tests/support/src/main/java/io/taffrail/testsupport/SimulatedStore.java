@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.testsupport;
 
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectKeys;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
@@ -113,13 +113,13 @@ public final class SimulatedStore implements ObjectStore {
     }
 
     @Override
-    public void put(String key, Content content) throws StoreException {
+    public void put(String key, ObjectContent content) throws StoreException {
         ObjectKeys.requireKey(key);
         begin(Request.PUT);
         store(key, read(key, content)); // reads outside the lock, because a disk may hang
     }
 
-    private static byte[] read(String key, Content content) throws StoreException {
+    private static byte[] read(String key, ObjectContent content) throws StoreException {
         byte[] bytes;
         try (InputStream source = content.open()) {
             bytes = source.readAllBytes();
@@ -128,7 +128,7 @@ public final class SimulatedStore implements ObjectStore {
                     Kind.UNAVAILABLE, "cannot read the content for " + key + ": " + e, e);
         }
         if (bytes.length != content.bytes()
-                || !Arrays.equals(Content.newDigest().digest(bytes), content.md5())) {
+                || !Arrays.equals(ObjectContent.newDigest().digest(bytes), content.md5())) {
             throw new StoreException(
                     Kind.DAMAGED, "the content for " + key + " has a wrong length or MD5");
         }

@@ -4,8 +4,8 @@ package io.taffrail.testsupport;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.taffrail.tier.store.Content;
 import io.taffrail.tier.store.DirectoryStore;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import java.nio.ByteBuffer;
@@ -37,7 +37,7 @@ final class DirectoryStoreCrashTest extends ObjectStoreContract {
             store = new DirectoryStore(disk, ROOT);
             try {
                 for (String key : KEYS) {
-                    store.put(key, Content.of(SMALL));
+                    store.put(key, ObjectContent.of(SMALL));
                     finished.add(key);
                 }
             } catch (StoreException e) {
@@ -58,9 +58,9 @@ final class DirectoryStoreCrashTest extends ObjectStoreContract {
         disk.setCapacityBytes(4 << 20);
         store = new DirectoryStore(disk, ROOT).sparing(4 << 20);
 
-        assertThatThrownBy(() -> store.put("large", Content.of(new byte[2 << 20])))
+        assertThatThrownBy(() -> store.put("large", ObjectContent.of(new byte[2 << 20])))
                 .hasMessageContaining("disk.reserve.bytes");
-        store.put("small", Content.of(SMALL));
+        store.put("small", ObjectContent.of(SMALL));
 
         assertThat(store.list("", "")).hasSize(1);
     }

@@ -4,8 +4,8 @@ package io.taffrail.testsupport;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.logstore.files.NioFileSystem;
-import io.taffrail.tier.store.Content;
 import io.taffrail.tier.store.DirectoryStore;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException.Kind;
 import java.io.IOException;
@@ -109,7 +109,7 @@ final class DirectoryStoreTest extends ObjectStoreContract {
         return () -> {
             ObjectStore own = newStore();
             for (int i = 0; i < 200; i++) {
-                own.put(key, Content.of(SMALL));
+                own.put(key, ObjectContent.of(SMALL));
                 assertThat(own.list("", "")).anyMatch(object -> object.key().equals(key));
                 own.delete(key);
             }

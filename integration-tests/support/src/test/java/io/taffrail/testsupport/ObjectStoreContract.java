@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.ObjectStore.Listed;
 import io.taffrail.tier.store.StoreException;
@@ -60,7 +60,7 @@ abstract class ObjectStoreContract {
 
     void put(String... keys) throws StoreException {
         for (String key : keys) {
-            store.put(key, Content.of(SMALL));
+            store.put(key, ObjectContent.of(SMALL));
         }
     }
 
@@ -75,17 +75,17 @@ abstract class ObjectStoreContract {
     }
 
     @SuppressWarnings("ArrayRecordComponent") // never compared
-    private record Claimed(long bytes, byte[] digested, InputStream open) implements Content {
+    private record Claimed(long bytes, byte[] digested, InputStream open) implements ObjectContent {
         @Override
         public byte[] md5() {
-            return Content.of(digested).md5();
+            return ObjectContent.of(digested).md5();
         }
     }
 
     @Test
     void returnsWhatWasPut() throws StoreException {
-        store.put("t/0/1-1.data", Content.of(LARGE));
-        store.put("empty", Content.of(new byte[0]));
+        store.put("t/0/1-1.data", ObjectContent.of(LARGE));
+        store.put("empty", ObjectContent.of(new byte[0]));
 
         assertThat(store.getWhole("t/0/1-1.data", LARGE.length)).isEqualTo(ByteBuffer.wrap(LARGE));
         assertThat(store.getWhole("empty", 0).remaining()).isZero();
@@ -127,7 +127,7 @@ abstract class ObjectStoreContract {
     void storesNoContentThatDiffersFromItsLengthOrDigest() throws StoreException {
         for (byte[] bytes : List.of(SMALL, LARGE)) {
             int length = bytes.length;
-            for (Content wrong :
+            for (ObjectContent wrong :
                     List.of(
                             new Claimed(length, new byte[1], new ByteArrayInputStream(bytes)),
                             new Claimed(length + 1, bytes, new ByteArrayInputStream(bytes)),

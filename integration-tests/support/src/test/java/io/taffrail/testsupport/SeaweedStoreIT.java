@@ -7,7 +7,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.testsupport.SimulatedStore.Request;
 import io.taffrail.tier.store.AccessKey;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.store.StoreException.Kind;
@@ -59,7 +59,7 @@ final class SeaweedStoreIT extends ObjectStoreContract {
 
     private static void assertPutsAreRefused(ObjectStore refused, String advice) {
         for (byte[] bytes : List.of(SMALL, LARGE)) {
-            assertFails(Kind.REFUSED, () -> refused.put("b", Content.of(bytes)))
+            assertFails(Kind.REFUSED, () -> refused.put("b", ObjectContent.of(bytes)))
                     .hasMessageContaining(advice);
         }
     }
@@ -124,7 +124,7 @@ final class SeaweedStoreIT extends ObjectStoreContract {
 
     @Test
     void continuesAfterAPauseAndARestart() throws Exception {
-        store.put("a", Content.of(LARGE));
+        store.put("a", ObjectContent.of(LARGE));
         FutureTask<ByteBuffer> get = new FutureTask<>(() -> store.get("a", 0, 1));
         seaweed.pause();
         try {
@@ -151,7 +151,7 @@ final class SeaweedStoreIT extends ObjectStoreContract {
                 ObjectStore relayed =
                         Seaweed.storeSettings(relay.endpoint(), prefix)
                                 .open(new NioFileSystem(), Seaweed.WRITER)) {
-            relayed.put("a", Content.of(LARGE));
+            relayed.put("a", ObjectContent.of(LARGE));
             relayed.delete("b");
             assertThat(relayed.list("", "")).hasSize(1);
             assertThat(relayed.getWhole("a", LARGE.length)).isEqualTo(ByteBuffer.wrap(LARGE));
@@ -161,7 +161,7 @@ final class SeaweedStoreIT extends ObjectStoreContract {
             relay.slowDown(true);
             assertFails(Kind.UNAVAILABLE, () -> relayed.get("a", 0, 1))
                     .hasMessageContaining("SlowDown");
-            assertFails(Kind.UNAVAILABLE, () -> relayed.put("b", Content.of(LARGE)))
+            assertFails(Kind.UNAVAILABLE, () -> relayed.put("b", ObjectContent.of(LARGE)))
                     .hasMessageContaining("503");
             relay.slowDown(false);
             relay.down(true);

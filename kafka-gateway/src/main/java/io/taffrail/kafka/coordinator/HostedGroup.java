@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.coordinator;
 
-import io.taffrail.kafka.cluster.Caller;
+import io.taffrail.kafka.cluster.GatewayCaller;
 import io.taffrail.kafka.group.ClassicGroup;
+import io.taffrail.kafka.group.ClassicGroupView;
 import io.taffrail.kafka.group.ConsumerGroup;
 import io.taffrail.kafka.group.ConsumerGroupView;
-import io.taffrail.kafka.group.GroupView;
-import io.taffrail.kafka.group.Identity;
-import io.taffrail.kafka.group.Membership;
+import io.taffrail.kafka.group.KafkaGroupMembership;
+import io.taffrail.kafka.group.KafkaMemberIdentity;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
@@ -29,7 +29,7 @@ final class HostedGroup {
      * Latest caller of each principal that a broker has admitted to the group. They renew the lease
      * in turn, so a revocation is noticed.
      */
-    final Map<String, Caller> admitted = new LinkedHashMap<>();
+    final Map<String, GatewayCaller> admitted = new LinkedHashMap<>();
 
     /** Completes when the broker has answered the request for the lease. Never fails. */
     final CompletableFuture<Void> asked = new CompletableFuture<>();
@@ -61,7 +61,7 @@ final class HostedGroup {
         this.id = id;
     }
 
-    Membership members() {
+    KafkaGroupMembership members() {
         return consumers.isUnused() ? classic : consumers;
     }
 
@@ -85,8 +85,8 @@ final class HostedGroup {
      * Continues with the members of a former holder, if their partitions fit into {@code
      * freeBytes}.
      */
-    void restore(long nowMs, Membership.View former, long freeBytes) {
-        if (former instanceof GroupView view) {
+    void restore(long nowMs, KafkaGroupMembership.View former, long freeBytes) {
+        if (former instanceof ClassicGroupView view) {
             classic.restore(nowMs, view);
         } else if (former instanceof ConsumerGroupView view
                 && view.members().stream()
@@ -122,15 +122,15 @@ final class HostedGroup {
      * Returns the caller whose turn it is. Forgets principals without members, whose tokens expire,
      * unless there is no other.
      */
-    Caller nextCaller() {
+    GatewayCaller nextCaller() {
         Set<String> present =
                 members().view().identities().stream()
-                        .map(Identity::principal)
+                        .map(KafkaMemberIdentity::principal)
                         .collect(Collectors.toSet());
         if (admitted.keySet().stream().anyMatch(present::contains)) {
             admitted.keySet().retainAll(present);
         }
-        Caller next = admitted.remove(admitted.keySet().iterator().next());
+        GatewayCaller next = admitted.remove(admitted.keySet().iterator().next());
         admitted.put(next.principal(), next);
         return next;
     }

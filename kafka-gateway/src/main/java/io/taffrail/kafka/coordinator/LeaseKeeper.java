@@ -4,11 +4,11 @@ package io.taffrail.kafka.coordinator;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.taffrail.api.v1.GroupSummary;
-import io.taffrail.kafka.cluster.Access;
-import io.taffrail.kafka.cluster.Caller;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Groups;
-import io.taffrail.kafka.group.Verdict;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayCaller;
+import io.taffrail.kafka.cluster.GatewayGroupQueries;
+import io.taffrail.kafka.group.KafkaGroupError;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.PlainText;
@@ -36,7 +36,7 @@ final class LeaseKeeper {
     private static final int TICK_MS = 100;
     private static final int RETRY_MS = 250;
 
-    private final Leases leases;
+    private final GatewayLeaseCalls leases;
     private final long maxBytes;
     private final ScheduledExecutorService thread;
     private final Map<String, HostedGroup> groups = new HashMap<>();
@@ -54,7 +54,7 @@ final class LeaseKeeper {
     private volatile int groupCount;
     private volatile int memberCount;
 
-    LeaseKeeper(Leases leases, long maxBytes, ScheduledExecutorService thread) {
+    LeaseKeeper(GatewayLeaseCalls leases, long maxBytes, ScheduledExecutorService thread) {
         this.leases = leases;
         this.maxBytes = maxBytes;
         this.thread = thread;
@@ -100,7 +100,7 @@ final class LeaseKeeper {
      * Completes with a group once it has a lease, and a broker has accepted the caller's principal
      * for it. Completes with empty if this gateway has given the group up.
      */
-    CompletableFuture<Optional<HostedGroup>> admit(Caller caller, String groupId) {
+    CompletableFuture<Optional<HostedGroup>> admit(GatewayCaller caller, String groupId) {
         HostedGroup group = groups.get(groupId);
         if (stopped) {
             return completedFuture(Optional.empty());
@@ -119,7 +119,7 @@ final class LeaseKeeper {
     }
 
     /** Takes or renews the lease in a caller's name, which admits its principal. */
-    private CompletableFuture<Void> take(HostedGroup group, Caller caller) {
+    private CompletableFuture<Void> take(HostedGroup group, GatewayCaller caller) {
         return releases.getOrDefault(group.id, completedFuture(null))
                 .thenCompose(released -> leases.take(group, caller, nowMs()))
                 .thenAccept(former -> {
@@ -142,31 +142,36 @@ final class LeaseKeeper {
      * Completes with NONE if this gateway may answer for a group's members. Takes a group that
      * another one has left, or that this one had before a crash.
      */
-    CompletableFuture<Verdict> locate(Caller caller, String groupId) {
+    CompletableFuture<KafkaGroupError> locate(GatewayCaller caller, String groupId) {
         HostedGroup group = groups.get(groupId);
         if (stopped) {
-            return completedFuture(Verdict.NOT_COORDINATOR);
+            return completedFuture(KafkaGroupError.NOT_COORDINATOR);
         }
         if (group == null) {
-            return Groups.summary(caller, groupId)
+            return GatewayGroupQueries.summary(caller, groupId)
                     .thenCompose(stored ->
-                            Access.has(caller, Permission.onGroup(Operation.READ, groupId))
+                            GatewayAccessCalls.has(
+                                            caller, Permission.onGroup(Operation.READ, groupId))
                                     .thenCompose(mayRead ->
                                             mayRead
                                                     ? locate(caller, groupId, stored)
                                                     : completedFuture(
-                                                            Verdict.GROUP_AUTHORIZATION_FAILED)))
-                    .exceptionally(thrown -> verdictOf(Failures.of(thrown)));
+                                                            KafkaGroupError
+                                                                    .GROUP_AUTHORIZATION_FAILED)))
+                    .exceptionally(thrown -> verdictOf(GatewayCallFailures.of(thrown)));
         }
         if (group.lease == 0) {
             return group.asked.thenComposeAsync(done -> locate(caller, groupId), thread);
         }
         // The members are kept, because a cluster that restarts keeps the lease too.
         return completedFuture(
-                nowMs() < group.leaseEndMs ? Verdict.NONE : Verdict.COORDINATOR_NOT_AVAILABLE);
+                nowMs() < group.leaseEndMs
+                        ? KafkaGroupError.NONE
+                        : KafkaGroupError.COORDINATOR_NOT_AVAILABLE);
     }
 
-    private CompletableFuture<Verdict> locate(Caller caller, String groupId, GroupSummary stored) {
+    private CompletableFuture<KafkaGroupError> locate(
+            GatewayCaller caller, String groupId, GroupSummary stored) {
         if (stopped || groups.containsKey(groupId)) {
             return locate(caller, groupId);
         }
@@ -175,15 +180,17 @@ final class LeaseKeeper {
                     .thenCompose(done -> locate(caller, groupId));
         }
         return completedFuture(
-                stored.getLeaseHolder().isEmpty() ? Verdict.NONE : Verdict.NOT_COORDINATOR);
+                stored.getLeaseHolder().isEmpty()
+                        ? KafkaGroupError.NONE
+                        : KafkaGroupError.NOT_COORDINATOR);
     }
 
-    private static Verdict verdictOf(LogFailure failure) {
+    private static KafkaGroupError verdictOf(LogFailure failure) {
         return switch (failure.error()) {
-            case ACCESS_DENIED -> Verdict.GROUP_AUTHORIZATION_FAILED;
-            case INVALID_ARGUMENT -> Verdict.INVALID_GROUP_ID;
-            case MEMBER_EXISTS -> Verdict.NOT_COORDINATOR;
-            default -> Verdict.COORDINATOR_NOT_AVAILABLE;
+            case ACCESS_DENIED -> KafkaGroupError.GROUP_AUTHORIZATION_FAILED;
+            case INVALID_ARGUMENT -> KafkaGroupError.INVALID_GROUP_ID;
+            case MEMBER_EXISTS -> KafkaGroupError.NOT_COORDINATOR;
+            default -> KafkaGroupError.COORDINATOR_NOT_AVAILABLE;
         };
     }
 
@@ -203,7 +210,7 @@ final class LeaseKeeper {
     }
 
     /** Completes when the next holder would get the present assignments, also after a crash. */
-    CompletableFuture<?> storeMembers(HostedGroup group, Caller caller) {
+    CompletableFuture<?> storeMembers(HostedGroup group, GatewayCaller caller) {
         return leases.store(group, caller);
     }
 
@@ -243,7 +250,7 @@ final class LeaseKeeper {
     }
 
     private void renew(HostedGroup group) {
-        Caller caller = group.nextCaller();
+        GatewayCaller caller = group.nextCaller();
         group.renewing = true;
         group.renewalMs = nowMs() + RETRY_MS;
         var _ =
@@ -251,12 +258,12 @@ final class LeaseKeeper {
                         .whenComplete((done, thrown) -> {
                             group.renewing = false;
                             if (thrown != null) {
-                                renewalFailed(group, caller, Failures.of(thrown));
+                                renewalFailed(group, caller, GatewayCallFailures.of(thrown));
                             }
                         });
     }
 
-    private void renewalFailed(HostedGroup group, Caller caller, LogFailure failure) {
+    private void renewalFailed(HostedGroup group, GatewayCaller caller, LogFailure failure) {
         switch (failure.error()) {
             case GRANT_LOST, MEMBER_EXISTS, WRONG_GROUP_KIND -> {
                 if (groups.get(group.id) == group) {

@@ -15,7 +15,7 @@ import java.util.function.Predicate;
  * and then wait for the assignment of their leader. Each rebalance begins a generation. Callbacks
  * must not call this object. For one thread.
  */
-public final class ClassicGroup implements Membership {
+public final class ClassicGroup implements KafkaGroupMembership {
     static final int MIN_SESSION_MS = 1_000;
     static final int MAX_SESSION_MS = 30 * 60_000;
     static final int MAX_MEMBERS = 10_000;
@@ -32,7 +32,7 @@ public final class ClassicGroup implements Membership {
         STABLE
     }
 
-    private final Roster members = new Roster();
+    private final ClassicGroupMembers members = new ClassicGroupMembers();
 
     /**
      * Ids that were given to clients which have not joined with them yet, with the time at which
@@ -55,39 +55,49 @@ public final class ClassicGroup implements Membership {
      * @param newId id for the sender if it needs one
      */
     public void join(
-            long nowMs, Identity sender, Terms terms, String newId, Consumer<JoinAnswer> reply) {
-        Verdict verdict = checkJoin(nowMs, sender, terms);
-        Optional<Member> known = members.withId(sender.memberId());
-        Identity named = new Identity(newId, sender.instanceId(), sender.principal());
-        if (verdict != Verdict.NONE) {
+            long nowMs,
+            KafkaMemberIdentity sender,
+            ClassicJoinRequest terms,
+            String newId,
+            Consumer<JoinAnswer> reply) {
+        KafkaGroupError verdict = checkJoin(nowMs, sender, terms);
+        Optional<ClassicMember> known = members.withId(sender.memberId());
+        KafkaMemberIdentity named =
+                new KafkaMemberIdentity(newId, sender.instanceId(), sender.principal());
+        if (verdict != KafkaGroupError.NONE) {
             reply.accept(JoinAnswer.refusal(verdict, sender.memberId()));
         } else if (known.isPresent()) {
             rejoin(nowMs, known.get(), terms, reply);
         } else if (members.instanceOf(sender).isPresent()) {
-            replace(nowMs, members.instanceOf(sender).get(), new Member(named, terms), reply);
+            replace(
+                    nowMs,
+                    members.instanceOf(sender).get(),
+                    new ClassicMember(named, terms),
+                    reply);
         } else if (offeredIds.remove(sender.memberId()) != null) {
-            add(nowMs, new Member(sender, terms), reply);
+            add(nowMs, new ClassicMember(sender, terms), reply);
         } else if (terms.expectsId() && sender.instanceId().isEmpty()) {
             offeredIds.put(newId, nowMs + terms.sessionTimeoutMs());
-            reply.accept(JoinAnswer.refusal(Verdict.MEMBER_ID_REQUIRED, newId));
+            reply.accept(JoinAnswer.refusal(KafkaGroupError.MEMBER_ID_REQUIRED, newId));
         } else {
-            add(nowMs, new Member(named, terms), reply);
+            add(nowMs, new ClassicMember(named, terms), reply);
         }
     }
 
-    private Verdict checkJoin(long nowMs, Identity sender, Terms terms) {
+    private KafkaGroupError checkJoin(
+            long nowMs, KafkaMemberIdentity sender, ClassicJoinRequest terms) {
         if (terms.sessionTimeoutMs() < MIN_SESSION_MS
                 || terms.sessionTimeoutMs() > MAX_SESSION_MS) {
-            return Verdict.INVALID_SESSION_TIMEOUT;
+            return KafkaGroupError.INVALID_SESSION_TIMEOUT;
         }
-        Optional<Member> instance = members.instanceOf(sender);
+        Optional<ClassicMember> instance = members.instanceOf(sender);
         if (terms.protocols().size() > MAX_PROTOCOLS
                 || !members.accepts(terms, members.withId(sender.memberId()).or(() -> instance))) {
-            return Verdict.INCONSISTENT_GROUP_PROTOCOL;
+            return KafkaGroupError.INCONSISTENT_GROUP_PROTOCOL;
         }
         if (!sender.memberId().isEmpty()) {
             return offeredIds.containsKey(sender.memberId()) && instance.isEmpty()
-                    ? Verdict.NONE
+                    ? KafkaGroupError.NONE
                     : members.check(sender);
         }
         if (instance.isPresent()) {
@@ -95,15 +105,15 @@ public final class ClassicGroup implements Membership {
             // user.
             return instance.get().identity.principal().equals(sender.principal())
                             || instance.get().hasMissedAHeartbeat(nowMs)
-                    ? Verdict.NONE
-                    : Verdict.COORDINATOR_LOAD_IN_PROGRESS;
+                    ? KafkaGroupError.NONE
+                    : KafkaGroupError.COORDINATOR_LOAD_IN_PROGRESS;
         }
         return members.all().size() + offeredIds.size() < MAX_MEMBERS
-                ? Verdict.NONE
-                : Verdict.GROUP_MAX_SIZE_REACHED;
+                ? KafkaGroupError.NONE
+                : KafkaGroupError.GROUP_MAX_SIZE_REACHED;
     }
 
-    private void add(long nowMs, Member member, Consumer<JoinAnswer> reply) {
+    private void add(long nowMs, ClassicMember member, Consumer<JoinAnswer> reply) {
         if (state == State.EMPTY) {
             notBeforeMs = nowMs + FIRST_DELAY_MS;
         } else if (nowMs < notBeforeMs) {
@@ -117,7 +127,11 @@ public final class ClassicGroup implements Membership {
      * A leader that joins again wants a rebalance. Other members with the same terms have only lost
      * an answer.
      */
-    private void rejoin(long nowMs, Member member, Terms terms, Consumer<JoinAnswer> reply) {
+    private void rejoin(
+            long nowMs,
+            ClassicMember member,
+            ClassicJoinRequest terms,
+            Consumer<JoinAnswer> reply) {
         boolean unchanged = member.terms.protocols().equals(terms.protocols());
         member.terms = terms;
         if (unchanged
@@ -134,8 +148,9 @@ public final class ClassicGroup implements Membership {
      * Gives the place of a static member to its new process, without a rebalance if the group is
      * stable.
      */
-    private void replace(long nowMs, Member old, Member member, Consumer<JoinAnswer> reply) {
-        old.refuseRequests(Verdict.FENCED_INSTANCE_ID);
+    private void replace(
+            long nowMs, ClassicMember old, ClassicMember member, Consumer<JoinAnswer> reply) {
+        old.refuseRequests(KafkaGroupError.FENCED_INSTANCE_ID);
         members.remove(old);
         members.add(member);
         member.assignment = old.assignment;
@@ -156,7 +171,7 @@ public final class ClassicGroup implements Membership {
         }
     }
 
-    private void awaitGeneration(long nowMs, Member member, Consumer<JoinAnswer> reply) {
+    private void awaitGeneration(long nowMs, ClassicMember member, Consumer<JoinAnswer> reply) {
         protocolType = member.terms.protocolType();
         member.awaitJoin(reply);
         rebalance(nowMs);
@@ -167,13 +182,15 @@ public final class ClassicGroup implements Membership {
             members.all()
                     .forEach(member ->
                             member.answerSync(
-                                    nowMs, SyncAnswer.refusal(Verdict.REBALANCE_IN_PROGRESS)));
+                                    nowMs,
+                                    SyncAnswer.refusal(KafkaGroupError.REBALANCE_IN_PROGRESS)));
             state = State.PREPARING_REBALANCE;
             startBarrier(nowMs);
         }
         if (members.all().isEmpty()) {
             state = State.EMPTY;
-        } else if (nowMs >= notBeforeMs && members.all().stream().allMatch(Member::isJoining)) {
+        } else if (nowMs >= notBeforeMs
+                && members.all().stream().allMatch(ClassicMember::isJoining)) {
             beginGeneration(nowMs);
         }
     }
@@ -189,15 +206,19 @@ public final class ClassicGroup implements Membership {
 
     /** Answers the members that have joined. There must be one. */
     private void beginGeneration(long nowMs) {
-        if (members.withId(leaderId).filter(Member::isJoining).isEmpty()) {
+        if (members.withId(leaderId).filter(ClassicMember::isJoining).isEmpty()) {
             leaderId =
-                    members.all().stream().filter(Member::isJoining).findFirst().orElseThrow().id();
+                    members.all().stream()
+                            .filter(ClassicMember::isJoining)
+                            .findFirst()
+                            .orElseThrow()
+                            .id();
         }
         generation++;
         protocol = members.vote();
         state = State.COMPLETING_REBALANCE;
         startBarrier(nowMs);
-        for (Member member : members.all()) {
+        for (ClassicMember member : members.all()) {
             member.synced = false;
             member.assignment = ByteString.EMPTY;
         }
@@ -205,10 +226,11 @@ public final class ClassicGroup implements Membership {
                 .forEach(member -> member.answerJoin(nowMs, answerFor(member, leaderId, false)));
     }
 
-    private JoinAnswer answerFor(Member member, String namedLeaderId, boolean skipAssignment) {
+    private JoinAnswer answerFor(
+            ClassicMember member, String namedLeaderId, boolean skipAssignment) {
         boolean leads = member.id().equals(namedLeaderId);
         return new JoinAnswer(
-                Verdict.NONE,
+                KafkaGroupError.NONE,
                 member.id(),
                 generation,
                 protocolType,
@@ -225,39 +247,40 @@ public final class ClassicGroup implements Membership {
      */
     public void sync(
             long nowMs,
-            Identity sender,
+            KafkaMemberIdentity sender,
             int senderGeneration,
             ChosenProtocol named,
             Map<String, ByteString> assignments,
             Consumer<SyncAnswer> reply) {
-        Verdict verdict = heartbeat(nowMs, sender, senderGeneration);
-        if (verdict == Verdict.NONE && !named.matches(protocolType, protocol)) {
-            verdict = Verdict.INCONSISTENT_GROUP_PROTOCOL;
+        KafkaGroupError verdict = heartbeat(nowMs, sender, senderGeneration);
+        if (verdict == KafkaGroupError.NONE && !named.matches(protocolType, protocol)) {
+            verdict = KafkaGroupError.INCONSISTENT_GROUP_PROTOCOL;
         }
-        if (verdict != Verdict.NONE) {
+        if (verdict != KafkaGroupError.NONE) {
             reply.accept(SyncAnswer.refusal(verdict));
             return;
         }
-        Member member = members.withId(sender.memberId()).orElseThrow();
+        ClassicMember member = members.withId(sender.memberId()).orElseThrow();
         member.awaitSync(reply);
         if (state == State.STABLE) {
             sendAssignment(nowMs, member);
         } else if (member.id().equals(leaderId)) {
             state = State.STABLE;
             revision++;
-            for (Member each : members.all()) {
+            for (ClassicMember each : members.all()) {
                 each.assignment = assignments.getOrDefault(each.id(), ByteString.EMPTY);
                 sendAssignment(nowMs, each);
             }
         }
     }
 
-    private void sendAssignment(long nowMs, Member member) {
+    private void sendAssignment(long nowMs, ClassicMember member) {
         member.answerSync(
-                nowMs, new SyncAnswer(Verdict.NONE, protocolType, protocol, member.assignment));
+                nowMs,
+                new SyncAnswer(KafkaGroupError.NONE, protocolType, protocol, member.assignment));
     }
 
-    public Verdict heartbeat(long nowMs, Identity sender, int senderGeneration) {
+    public KafkaGroupError heartbeat(long nowMs, KafkaMemberIdentity sender, int senderGeneration) {
         return renew(nowMs, sender, senderGeneration, State.PREPARING_REBALANCE);
     }
 
@@ -266,42 +289,43 @@ public final class ClassicGroup implements Membership {
      * programs that are no members only in an empty group.
      */
     @Override
-    public Verdict mayCommit(
+    public KafkaGroupError mayCommit(
             long nowMs,
-            Identity sender,
+            KafkaMemberIdentity sender,
             int senderGeneration,
             Map<String, Set<Integer>> partitions) {
         return senderGeneration < 0 && state == State.EMPTY
-                ? Verdict.NONE
+                ? KafkaGroupError.NONE
                 : renew(nowMs, sender, senderGeneration, State.COMPLETING_REBALANCE);
     }
 
-    private Verdict renew(long nowMs, Identity sender, int senderGeneration, State refusing) {
-        Verdict verdict = members.check(sender);
-        if (verdict != Verdict.NONE) {
+    private KafkaGroupError renew(
+            long nowMs, KafkaMemberIdentity sender, int senderGeneration, State refusing) {
+        KafkaGroupError verdict = members.check(sender);
+        if (verdict != KafkaGroupError.NONE) {
             return verdict;
         }
         if (senderGeneration != generation) {
-            return Verdict.ILLEGAL_GENERATION;
+            return KafkaGroupError.ILLEGAL_GENERATION;
         }
         members.withId(sender.memberId()).orElseThrow().renewSession(nowMs);
-        return state == refusing ? Verdict.REBALANCE_IN_PROGRESS : Verdict.NONE;
+        return state == refusing ? KafkaGroupError.REBALANCE_IN_PROGRESS : KafkaGroupError.NONE;
     }
 
     @Override
-    public Verdict leave(long nowMs, Identity sender) {
+    public KafkaGroupError leave(long nowMs, KafkaMemberIdentity sender) {
         if (offeredIds.remove(sender.memberId()) != null) {
-            return Verdict.NONE;
+            return KafkaGroupError.NONE;
         }
-        Identity named =
+        KafkaMemberIdentity named =
                 sender.memberId().isEmpty()
-                        ? new Identity(
-                                members.instanceOf(sender).map(Member::id).orElse(""),
+                        ? new KafkaMemberIdentity(
+                                members.instanceOf(sender).map(ClassicMember::id).orElse(""),
                                 sender.instanceId(),
                                 sender.principal())
                         : sender;
-        Verdict verdict = members.check(named);
-        if (verdict == Verdict.NONE) {
+        KafkaGroupError verdict = members.check(named);
+        if (verdict == KafkaGroupError.NONE) {
             removeIf(nowMs, member -> member.id().equals(named.memberId()));
         }
         return verdict;
@@ -312,11 +336,11 @@ public final class ClassicGroup implements Membership {
         removeIf(nowMs, member -> member.identity.principal().equals(principal));
     }
 
-    private void removeIf(long nowMs, Predicate<Member> condition) {
-        List<Member> removed = members.all().stream().filter(condition).toList();
-        for (Member member : removed) {
+    private void removeIf(long nowMs, Predicate<ClassicMember> condition) {
+        List<ClassicMember> removed = members.all().stream().filter(condition).toList();
+        for (ClassicMember member : removed) {
             members.remove(member);
-            member.refuseRequests(Verdict.UNKNOWN_MEMBER_ID);
+            member.refuseRequests(KafkaGroupError.UNKNOWN_MEMBER_ID);
         }
         if (!removed.isEmpty()) {
             rebalance(nowMs);
@@ -340,27 +364,27 @@ public final class ClassicGroup implements Membership {
         // A static member keeps its place until its session ends.
         removeIf(nowMs, member -> !member.isJoining() && member.identity.instanceId().isEmpty());
         if (state == State.PREPARING_REBALANCE
-                && members.all().stream().anyMatch(Member::isJoining)) {
+                && members.all().stream().anyMatch(ClassicMember::isJoining)) {
             beginGeneration(nowMs);
         }
     }
 
     /** Refuses all requests that wait. Called when this gateway no longer coordinates the group. */
     public void dissolve() {
-        members.all().forEach(member -> member.refuseRequests(Verdict.NOT_COORDINATOR));
+        members.all().forEach(member -> member.refuseRequests(KafkaGroupError.NOT_COORDINATOR));
     }
 
     /**
      * Continues in a new group where another coordinator has stopped. Every session begins again,
      * and so does a rebalance in progress.
      */
-    public void restore(long nowMs, GroupView former) {
+    public void restore(long nowMs, ClassicGroupView former) {
         generation = former.generation();
         leaderId = former.leaderId();
         protocolType = former.protocolType();
         protocol = former.protocol();
-        for (MemberView each : former.members()) {
-            Member member = new Member(each.identity(), each.terms());
+        for (ClassicMemberView each : former.members()) {
+            ClassicMember member = new ClassicMember(each.identity(), each.terms());
             member.assignment = each.assignment();
             member.synced = true;
             member.renewSession(nowMs);
@@ -381,8 +405,8 @@ public final class ClassicGroup implements Membership {
     }
 
     @Override
-    public boolean has(Identity sender) {
-        return members.check(sender) == Verdict.NONE;
+    public boolean has(KafkaMemberIdentity sender) {
+        return members.check(sender) == KafkaGroupError.NONE;
     }
 
     @Override
@@ -406,8 +430,8 @@ public final class ClassicGroup implements Membership {
     }
 
     @Override
-    public GroupView view() {
-        return new GroupView(
+    public ClassicGroupView view() {
+        return new ClassicGroupView(
                 state,
                 generation,
                 leaderId,
@@ -425,7 +449,7 @@ public final class ClassicGroup implements Membership {
     }
 
     @Override
-    public Optional<String> principalOf(Identity named) {
+    public Optional<String> principalOf(KafkaMemberIdentity named) {
         return members.withId(named.memberId())
                 .or(() -> members.instanceOf(named))
                 .map(member -> member.identity.principal());

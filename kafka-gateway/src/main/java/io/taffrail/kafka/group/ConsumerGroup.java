@@ -21,7 +21,7 @@ import java.util.function.Predicate;
  * lists only 0, it gets epoch 2, and B's next heartbeat gets partition 1 (N1). A has never stopped
  * reading 0.
  */
-public final class ConsumerGroup implements Membership {
+public final class ConsumerGroup implements KafkaGroupMembership {
     /** Estimate of the memory of an assigned partition. */
     public static final long PARTITION_BYTES = 320;
 
@@ -33,8 +33,8 @@ public final class ConsumerGroup implements Membership {
 
     private final Map<String, ConsumerMember> members = new LinkedHashMap<>();
     private final Map<String, ConsumerMember> instances = new HashMap<>();
-    private final Set<Subscription.Partition> held = new HashSet<>();
-    private final RecentTopics recent = new RecentTopics();
+    private final Set<KafkaTopicSubscription.Partition> held = new HashSet<>();
+    private final SubscribedTopicsCache recent = new SubscribedTopicsCache();
     private int epoch;
     private int targetEpoch;
     private long nextTargetMs = Long.MIN_VALUE;
@@ -62,29 +62,33 @@ public final class ConsumerGroup implements Membership {
     }
 
     /** Returns what a member subscribes to once its heartbeat is accepted. */
-    public Subscription subscriptionOf(Beat beat) {
-        return beat.update(find(beat.sender()).map(ConsumerMember::profile).orElse(Profile.NONE))
+    public KafkaTopicSubscription subscriptionOf(GroupHeartbeat beat) {
+        return beat.update(
+                        find(beat.sender())
+                                .map(ConsumerMember::profile)
+                                .orElse(ConsumerMemberProfile.NONE))
                 .subscription();
     }
 
     /** Returns the topics that a member with the same rights and subscription has just found. */
-    public Optional<List<Subscription.Topic>> recentTopics(long nowMs, Beat beat) {
+    public Optional<List<KafkaTopicSubscription.Topic>> recentTopics(
+            long nowMs, GroupHeartbeat beat) {
         return recent.find(nowMs, beat.sender().principal(), subscriptionOf(beat));
     }
 
     /** Returns a member's topics as they were last found, unless it changes its subscription. */
-    public Optional<List<Subscription.Topic>> lastTopics(Beat beat) {
+    public Optional<List<KafkaTopicSubscription.Topic>> lastTopics(GroupHeartbeat beat) {
         return find(beat.sender())
                 .filter(member -> member.profile().subscription().equals(subscriptionOf(beat)))
                 .map(ConsumerMember::topics);
     }
 
     /** Returns by how many bytes the group may grow with a heartbeat. */
-    public long growth(Beat beat, List<Subscription.Topic> topics) {
+    public long growth(GroupHeartbeat beat, List<KafkaTopicSubscription.Topic> topics) {
         if (beat.epoch() < 0 || lastTopics(beat).equals(Optional.of(topics))) {
             return 0;
         }
-        long partitions = topics.stream().mapToLong(Subscription.Topic::partitions).sum();
+        long partitions = topics.stream().mapToLong(KafkaTopicSubscription.Topic::partitions).sum();
         return 1_024
                 + beat.clientId().length()
                 + subscriptionOf(beat).bytes()
@@ -97,16 +101,19 @@ public final class ConsumerGroup implements Membership {
      *
      * @param topics those of {@link #subscriptionOf}
      */
-    public Beat.Answer heartbeat(long nowMs, Beat beat, List<Subscription.Topic> topics) {
-        Verdict verdict = beat.epoch() == Beat.JOINS ? join(beat.sender()) : check(beat);
-        if (verdict != Verdict.NONE) {
-            return Beat.Answer.refusal(verdict);
+    public GroupHeartbeat.Answer heartbeat(
+            long nowMs, GroupHeartbeat beat, List<KafkaTopicSubscription.Topic> topics) {
+        KafkaGroupError verdict =
+                beat.epoch() == GroupHeartbeat.JOINS ? join(beat.sender()) : check(beat);
+        if (verdict != KafkaGroupError.NONE) {
+            return GroupHeartbeat.Answer.refusal(verdict);
         }
         ConsumerMember member = members.get(beat.sender().memberId());
         member.sessionEndMs = nowMs + SESSION_MS;
         if (beat.epoch() < 0) {
             depart(member, beat.epoch());
-            return new Beat.Answer(Verdict.NONE, beat.epoch(), 0, Optional.empty(), revision);
+            return new GroupHeartbeat.Answer(
+                    KafkaGroupError.NONE, beat.epoch(), 0, Optional.empty(), revision);
         }
         if (member.describe(beat.update(member.profile()), topics)) {
             beginEpoch();
@@ -120,8 +127,8 @@ public final class ConsumerGroup implements Membership {
                         || beat.isFull()
                         || member.isRestored;
         member.isRestored = false;
-        return new Beat.Answer(
-                Verdict.NONE,
+        return new GroupHeartbeat.Answer(
+                KafkaGroupError.NONE,
                 member.epoch,
                 intervalMs(nowMs, member),
                 Optional.of(member)
@@ -141,7 +148,7 @@ public final class ConsumerGroup implements Membership {
     }
 
     @Override
-    public Optional<String> principalOf(Identity named) {
+    public Optional<String> principalOf(KafkaMemberIdentity named) {
         return Optional.ofNullable(members.get(named.memberId()))
                 .or(() -> named.instanceId().map(instances::get))
                 .map(member -> member.identity.principal());
@@ -159,36 +166,36 @@ public final class ConsumerGroup implements Membership {
         return ids;
     }
 
-    private Optional<ConsumerMember> find(Identity sender) {
+    private Optional<ConsumerMember> find(KafkaMemberIdentity sender) {
         return Optional.ofNullable(members.get(sender.memberId()))
                 .filter(member -> member.identity.principal().equals(sender.principal()));
     }
 
     /** Adds a member, or gives it the place of the static one that it succeeds (N4). */
-    private Verdict join(Identity sender) {
+    private KafkaGroupError join(KafkaMemberIdentity sender) {
         ConsumerMember known = members.get(sender.memberId());
         ConsumerMember instance = sender.instanceId().map(instances::get).orElse(null);
         if (known != null && !known.identity.equals(sender)) {
-            return Verdict.UNKNOWN_MEMBER_ID;
+            return KafkaGroupError.UNKNOWN_MEMBER_ID;
         }
         if (known == null && instance != null) {
 
             if (!instance.isPaused()) {
-                return Verdict.UNRELEASED_INSTANCE_ID;
+                return KafkaGroupError.UNRELEASED_INSTANCE_ID;
             }
             members.remove(instance.id());
             instance.identity = sender;
             add(instance);
         } else if (known == null) {
             if (members.size() >= ClassicGroup.MAX_MEMBERS) {
-                return Verdict.GROUP_MAX_SIZE_REACHED;
+                return KafkaGroupError.GROUP_MAX_SIZE_REACHED;
             }
             add(new ConsumerMember(sender));
             beginEpoch();
         }
-        members.get(sender.memberId()).epoch = Beat.JOINS;
+        members.get(sender.memberId()).epoch = GroupHeartbeat.JOINS;
         revision++;
-        return Verdict.NONE;
+        return KafkaGroupError.NONE;
     }
 
     private void add(ConsumerMember member) {
@@ -196,20 +203,20 @@ public final class ConsumerGroup implements Membership {
         member.identity.instanceId().ifPresent(name -> instances.put(name, member));
     }
 
-    private Verdict check(Identity sender) {
+    private KafkaGroupError check(KafkaMemberIdentity sender) {
         Optional<ConsumerMember> instance = sender.instanceId().map(instances::get);
         if (instance.filter(member -> !member.id().equals(sender.memberId())).isPresent()) {
-            return Verdict.FENCED_INSTANCE_ID;
+            return KafkaGroupError.FENCED_INSTANCE_ID;
         }
         return find(sender).isEmpty() || (sender.instanceId().isPresent() && instance.isEmpty())
-                ? Verdict.UNKNOWN_MEMBER_ID
-                : Verdict.NONE;
+                ? KafkaGroupError.UNKNOWN_MEMBER_ID
+                : KafkaGroupError.NONE;
     }
 
     /** Accepts the previous epoch from a member that has only lost an answer (N2). */
-    private Verdict check(Beat beat) {
-        Verdict verdict = check(beat.sender());
-        if (verdict != Verdict.NONE || beat.epoch() < 0) {
+    private KafkaGroupError check(GroupHeartbeat beat) {
+        KafkaGroupError verdict = check(beat.sender());
+        if (verdict != KafkaGroupError.NONE || beat.epoch() < 0) {
             return verdict;
         }
         ConsumerMember member = members.get(beat.sender().memberId());
@@ -217,13 +224,13 @@ public final class ConsumerGroup implements Membership {
                         || (!member.isPaused()
                                 && beat.epoch() == member.previousEpoch
                                 && beat.ownsOnly(member.held.keySet()))
-                ? Verdict.NONE
-                : Verdict.FENCED_MEMBER_EPOCH;
+                ? KafkaGroupError.NONE
+                : KafkaGroupError.FENCED_MEMBER_EPOCH;
     }
 
     private void depart(ConsumerMember member, int how) {
-        if (how == Beat.PAUSES) {
-            member.epoch = Beat.PAUSES;
+        if (how == GroupHeartbeat.PAUSES) {
+            member.epoch = GroupHeartbeat.PAUSES;
             member.assigned.retainAll(member.target);
             release(member);
             revision++;
@@ -245,7 +252,7 @@ public final class ConsumerGroup implements Membership {
         restlessUntilMs = nowMs + RESTLESS_MS;
         revisionOfState = -1;
         targetEpoch = epoch;
-        targetSize = Targets.assign(members);
+        targetSize = TargetAssignment.assign(members);
         for (ConsumerMember member : members.values()) {
             if (member.isPaused() && member.assigned.retainAll(member.target)) {
                 release(member);
@@ -254,7 +261,7 @@ public final class ConsumerGroup implements Membership {
     }
 
     /** Takes a member one step towards its target. Returns whether its assignment has changed. */
-    private boolean reconcile(long nowMs, ConsumerMember member, Beat beat) {
+    private boolean reconcile(long nowMs, ConsumerMember member, GroupHeartbeat beat) {
         if (mayOwnRevoked(member, beat)) {
             return false;
         }
@@ -274,7 +281,7 @@ public final class ConsumerGroup implements Membership {
             member.epoch = targetEpoch;
             revision++;
         }
-        for (Subscription.Partition partition : member.target) {
+        for (KafkaTopicSubscription.Partition partition : member.target) {
             if (held.add(partition)) {
                 member.held.put(partition, targetEpoch);
                 member.assigned.add(partition);
@@ -290,10 +297,10 @@ public final class ConsumerGroup implements Membership {
 
     /** Spares a member the epochs that change nothing for it, while more may follow (N7). */
     private boolean mayKeepEpoch(long nowMs, ConsumerMember member) {
-        return nowMs < nextTargetMs && member.epoch != Beat.JOINS && member.hasTarget();
+        return nowMs < nextTargetMs && member.epoch != GroupHeartbeat.JOINS && member.hasTarget();
     }
 
-    private static boolean mayOwnRevoked(ConsumerMember member, Beat beat) {
+    private static boolean mayOwnRevoked(ConsumerMember member, GroupHeartbeat beat) {
         return member.isRevoking()
                 && member.held.keySet().stream()
                         .anyMatch(partition ->
@@ -328,10 +335,10 @@ public final class ConsumerGroup implements Membership {
     }
 
     @Override
-    public Verdict leave(long nowMs, Identity sender) {
-        Identity named =
+    public KafkaGroupError leave(long nowMs, KafkaMemberIdentity sender) {
+        KafkaMemberIdentity named =
                 sender.memberId().isEmpty()
-                        ? new Identity(
+                        ? new KafkaMemberIdentity(
                                 sender.instanceId()
                                         .map(instances::get)
                                         .map(ConsumerMember::id)
@@ -339,8 +346,8 @@ public final class ConsumerGroup implements Membership {
                                 sender.instanceId(),
                                 sender.principal())
                         : sender;
-        Verdict verdict = check(named);
-        if (verdict == Verdict.NONE) {
+        KafkaGroupError verdict = check(named);
+        if (verdict == KafkaGroupError.NONE) {
             removeIf(member -> member.id().equals(named.memberId()));
         }
         return verdict;
@@ -353,15 +360,18 @@ public final class ConsumerGroup implements Membership {
 
     /** Accepts an older epoch for partitions that the member has held since then (N3). */
     @Override
-    public Verdict mayCommit(
-            long nowMs, Identity sender, int senderEpoch, Map<String, Set<Integer>> partitions) {
-        Verdict verdict = check(sender);
-        if (verdict != Verdict.NONE) {
+    public KafkaGroupError mayCommit(
+            long nowMs,
+            KafkaMemberIdentity sender,
+            int senderEpoch,
+            Map<String, Set<Integer>> partitions) {
+        KafkaGroupError verdict = check(sender);
+        if (verdict != KafkaGroupError.NONE) {
             return verdict;
         }
         ConsumerMember member = members.get(sender.memberId());
         if (member.isPaused() || senderEpoch > member.epoch) {
-            return Verdict.STALE_MEMBER_EPOCH;
+            return KafkaGroupError.STALE_MEMBER_EPOCH;
         }
         long kept =
                 member.held.entrySet().stream()
@@ -373,16 +383,18 @@ public final class ConsumerGroup implements Membership {
                         .count();
         return senderEpoch == member.epoch
                         || kept == partitions.values().stream().mapToLong(Set::size).sum()
-                ? Verdict.NONE
-                : Verdict.STALE_MEMBER_EPOCH;
+                ? KafkaGroupError.NONE
+                : KafkaGroupError.STALE_MEMBER_EPOCH;
     }
 
     /** Returns whether a member reads positions in its present epoch. */
-    public Verdict mayFetch(Identity sender, int senderEpoch) {
+    public KafkaGroupError mayFetch(KafkaMemberIdentity sender, int senderEpoch) {
         return find(sender)
                 .map(member ->
-                        member.epoch == senderEpoch ? Verdict.NONE : Verdict.STALE_MEMBER_EPOCH)
-                .orElse(Verdict.UNKNOWN_MEMBER_ID);
+                        member.epoch == senderEpoch
+                                ? KafkaGroupError.NONE
+                                : KafkaGroupError.STALE_MEMBER_EPOCH)
+                .orElse(KafkaGroupError.UNKNOWN_MEMBER_ID);
     }
 
     /** Continues in a new group where another coordinator has stopped. All timeouts begin again. */
@@ -409,8 +421,8 @@ public final class ConsumerGroup implements Membership {
     }
 
     @Override
-    public boolean has(Identity sender) {
-        return check(sender) == Verdict.NONE;
+    public boolean has(KafkaMemberIdentity sender) {
+        return check(sender) == KafkaGroupError.NONE;
     }
 
     @Override
@@ -449,7 +461,7 @@ public final class ConsumerGroup implements Membership {
         return new ConsumerGroupView(
                 state(),
                 epoch,
-                Targets.assignor(members.values()),
+                TargetAssignment.assignor(members.values()),
                 members.values().stream().map(ConsumerMember::view).toList());
     }
 

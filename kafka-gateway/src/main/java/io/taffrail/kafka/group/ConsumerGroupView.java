@@ -9,7 +9,7 @@ import java.util.Set;
 /** State of a group of the newer protocol at one moment. */
 public record ConsumerGroupView(
         ClassicGroup.State state, int epoch, Assignor assignor, List<Member> members)
-        implements Membership.View {
+        implements KafkaGroupMembership.View {
     /**
      * State of a member.
      *
@@ -18,17 +18,17 @@ public record ConsumerGroupView(
      * @param assigned those that it may go on reading. It must give up the others
      */
     public record Member(
-            Identity identity,
-            Profile profile,
-            List<Subscription.Topic> topics,
+            KafkaMemberIdentity identity,
+            ConsumerMemberProfile profile,
+            List<KafkaTopicSubscription.Topic> topics,
             int epoch,
             int previousEpoch,
-            Map<Subscription.Partition, Integer> held,
-            Set<Subscription.Partition> assigned,
-            Set<Subscription.Partition> target) {}
+            Map<KafkaTopicSubscription.Partition, Integer> held,
+            Set<KafkaTopicSubscription.Partition> assigned,
+            Set<KafkaTopicSubscription.Partition> target) {}
 
     @Override
-    public List<Identity> identities() {
+    public List<KafkaMemberIdentity> identities() {
         return members.stream().map(Member::identity).toList();
     }
 

@@ -9,10 +9,10 @@ import java.util.Set;
 
 /** Member of a {@link ConsumerGroup}. {@link ConsumerGroupView.Member} explains the fields. */
 final class ConsumerMember {
-    final Map<Subscription.Partition, Integer> held = new LinkedHashMap<>();
-    final Set<Subscription.Partition> assigned = new LinkedHashSet<>();
-    final Set<Subscription.Partition> target = new LinkedHashSet<>();
-    Identity identity;
+    final Map<KafkaTopicSubscription.Partition, Integer> held = new LinkedHashMap<>();
+    final Set<KafkaTopicSubscription.Partition> assigned = new LinkedHashSet<>();
+    final Set<KafkaTopicSubscription.Partition> target = new LinkedHashSet<>();
+    KafkaMemberIdentity identity;
     int epoch;
     int previousEpoch;
     long sessionEndMs;
@@ -24,11 +24,11 @@ final class ConsumerMember {
     /** Whether it may have obeyed a revocation that the former coordinator had not stored (N2). */
     boolean isRestored;
 
-    private Profile profile = Profile.NONE;
-    private List<Subscription.Topic> topics = List.of();
+    private ConsumerMemberProfile profile = ConsumerMemberProfile.NONE;
+    private List<KafkaTopicSubscription.Topic> topics = List.of();
     private long describedBytes;
 
-    ConsumerMember(Identity identity) {
+    ConsumerMember(KafkaMemberIdentity identity) {
         this.identity = identity;
     }
 
@@ -36,16 +36,16 @@ final class ConsumerMember {
         return identity.memberId();
     }
 
-    Profile profile() {
+    ConsumerMemberProfile profile() {
         return profile;
     }
 
-    List<Subscription.Topic> topics() {
+    List<KafkaTopicSubscription.Topic> topics() {
         return topics;
     }
 
     /** Returns whether anything has changed that a new coordinator must know. */
-    boolean describe(Profile next, List<Subscription.Topic> found) {
+    boolean describe(ConsumerMemberProfile next, List<KafkaTopicSubscription.Topic> found) {
         boolean changes =
                 !next.subscription().equals(profile.subscription())
                         || !next.assignor().equals(profile.assignor())
@@ -59,7 +59,7 @@ final class ConsumerMember {
     }
 
     boolean isPaused() {
-        return epoch == Beat.PAUSES;
+        return epoch == GroupHeartbeat.PAUSES;
     }
 
     boolean isRevoking() {

@@ -9,16 +9,16 @@ import java.util.List;
  * @param members all members if the receiver is the leader, otherwise none
  */
 public record JoinAnswer(
-        Verdict verdict,
+        KafkaGroupError verdict,
         String memberId,
         int generation,
         String protocolType,
         String protocol,
         String leaderId,
         boolean skipAssignment,
-        List<MemberView> members) {
+        List<ClassicMemberView> members) {
 
-    public static JoinAnswer refusal(Verdict verdict, String memberId) {
+    public static JoinAnswer refusal(KafkaGroupError verdict, String memberId) {
         return new JoinAnswer(verdict, memberId, -1, "", "", "", false, List.of());
     }
 }

@@ -5,9 +5,9 @@ import com.google.protobuf.ByteString;
 
 /** Answer to a member that asks for its assignment. */
 public record SyncAnswer(
-        Verdict verdict, String protocolType, String protocol, ByteString assignment) {
+        KafkaGroupError verdict, String protocolType, String protocol, ByteString assignment) {
 
-    public static SyncAnswer refusal(Verdict verdict) {
+    public static SyncAnswer refusal(KafkaGroupError verdict) {
         return new SyncAnswer(verdict, "", "", ByteString.EMPTY);
     }
 }

@@ -40,10 +40,10 @@ import io.taffrail.kafka.protocol.records.FetchHandler;
 import io.taffrail.kafka.protocol.records.ListOffsetsHandler;
 import io.taffrail.kafka.protocol.records.OffsetForLeaderEpochHandler;
 import io.taffrail.kafka.protocol.records.ProduceHandler;
-import io.taffrail.kafka.protocol.session.Api;
 import io.taffrail.kafka.protocol.session.ApiVersionsHandler;
 import io.taffrail.kafka.protocol.session.SaslAuthenticateHandler;
 import io.taffrail.kafka.protocol.session.SaslHandshakeHandler;
+import io.taffrail.kafka.protocol.session.SupportedKafkaApi;
 import io.taffrail.kafka.protocol.transactions.InitProducerIdHandler;
 import io.taffrail.kafka.protocol.transactions.TransactionHandlers;
 import io.taffrail.kafka.protocol.transactions.TransactionListHandlers;
@@ -103,247 +103,250 @@ import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
  * Table of all requests that the gateway advertises, each with its last version and its handler. A
- * connection gets it through {@code Services}, so that it need not know the handlers.
+ * connection gets it through {@code GatewayServices}, so that it need not know the handlers.
  */
 public final class SupportedKafkaApis {
     private SupportedKafkaApis() {}
 
-    public static final List<Api<?>> ALL =
+    public static final List<SupportedKafkaApi<?>> ALL =
             List.of(
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.API_VERSIONS,
                             4,
                             ApiVersionsRequestData::new,
                             ApiVersionsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.SASL_HANDSHAKE,
                             1,
                             SaslHandshakeRequestData::new,
                             SaslHandshakeHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.SASL_AUTHENTICATE,
                             2,
                             SaslAuthenticateRequestData::new,
                             SaslAuthenticateHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.METADATA,
                             12,
                             MetadataRequestData::new,
                             MetadataHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.DESCRIBE_CLUSTER,
                             1,
                             DescribeClusterRequestData::new,
                             DescribeClusterHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.INIT_PRODUCER_ID,
                             5,
                             InitProducerIdRequestData::new,
                             InitProducerIdHandler::answer),
-                    new Api<>(ApiKeys.PRODUCE, 11, ProduceRequestData::new, ProduceHandler::answer),
-                    new Api<>(ApiKeys.FETCH, 12, FetchRequestData::new, FetchHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
+                            ApiKeys.PRODUCE, 11, ProduceRequestData::new, ProduceHandler::answer),
+                    new SupportedKafkaApi<>(
+                            ApiKeys.FETCH, 12, FetchRequestData::new, FetchHandler::answer),
+                    new SupportedKafkaApi<>(
                             ApiKeys.LIST_OFFSETS,
                             7,
                             ListOffsetsRequestData::new,
                             ListOffsetsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.OFFSET_FOR_LEADER_EPOCH,
                             4,
                             OffsetForLeaderEpochRequestData::new,
                             OffsetForLeaderEpochHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.FIND_COORDINATOR,
                             4,
                             FindCoordinatorRequestData::new,
                             FindCoordinatorHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.JOIN_GROUP,
                             9,
                             JoinGroupRequestData::new,
                             JoinGroupHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.SYNC_GROUP,
                             5,
                             SyncGroupRequestData::new,
                             SyncGroupHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.HEARTBEAT,
                             4,
                             HeartbeatRequestData::new,
                             HeartbeatHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.LEAVE_GROUP,
                             5,
                             LeaveGroupRequestData::new,
                             LeaveGroupHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.OFFSET_COMMIT,
                             9,
                             OffsetCommitRequestData::new,
                             OffsetCommitHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.OFFSET_FETCH,
                             9,
                             OffsetFetchRequestData::new,
                             OffsetFetchHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.LIST_GROUPS,
                             5,
                             ListGroupsRequestData::new,
                             ListGroupsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.DESCRIBE_GROUPS,
                             5,
                             DescribeGroupsRequestData::new,
                             DescribeGroupsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.DELETE_GROUPS,
                             2,
                             DeleteGroupsRequestData::new,
                             DeleteGroupsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.CREATE_TOPICS,
                             7,
                             CreateTopicsRequestData::new,
                             CreateTopicsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.DELETE_TOPICS,
                             6,
                             DeleteTopicsRequestData::new,
                             DeleteTopicsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.CREATE_PARTITIONS,
                             3,
                             CreatePartitionsRequestData::new,
                             CreatePartitionsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.DELETE_RECORDS,
                             2,
                             DeleteRecordsRequestData::new,
                             DeleteRecordsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.DESCRIBE_CONFIGS,
                             4,
                             DescribeConfigsRequestData::new,
                             DescribeConfigsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.INCREMENTAL_ALTER_CONFIGS,
                             1,
                             IncrementalAlterConfigsRequestData::new,
                             IncrementalAlterConfigsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.ALTER_CONFIGS,
                             2,
                             AlterConfigsRequestData::new,
                             AlterConfigsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.DESCRIBE_LOG_DIRS,
                             4,
                             DescribeLogDirsRequestData::new,
                             DescribeLogDirsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.OFFSET_DELETE,
                             0,
                             OffsetDeleteRequestData::new,
                             OffsetDeleteHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.LIST_PARTITION_REASSIGNMENTS,
                             0,
                             ListPartitionReassignmentsRequestData::new,
                             ListPartitionReassignmentsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.DESCRIBE_ACLS,
                             3,
                             DescribeAclsRequestData::new,
                             DescribeAclsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.CREATE_ACLS,
                             3,
                             CreateAclsRequestData::new,
                             CreateAclsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.DELETE_ACLS,
                             3,
                             DeleteAclsRequestData::new,
                             DeleteAclsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.DESCRIBE_USER_SCRAM_CREDENTIALS,
                             0,
                             DescribeUserScramCredentialsRequestData::new,
                             DescribeUsersHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.ALTER_USER_SCRAM_CREDENTIALS,
                             0,
                             AlterUserScramCredentialsRequestData::new,
                             AlterUsersHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.DESCRIBE_CLIENT_QUOTAS,
                             1,
                             DescribeClientQuotasRequestData::new,
                             DescribeQuotasHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.ALTER_CLIENT_QUOTAS,
                             1,
                             AlterClientQuotasRequestData::new,
                             AlterQuotasHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
                             0,
                             AlterPartitionReassignmentsRequestData::new,
                             AlterReassignmentsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.ALTER_REPLICA_LOG_DIRS,
                             2,
                             AlterReplicaLogDirsRequestData::new,
                             AlterLogDirsHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.ELECT_LEADERS,
                             2,
                             ElectLeadersRequestData::new,
                             ElectLeadersHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.CONSUMER_GROUP_HEARTBEAT,
                             1,
                             ConsumerGroupHeartbeatRequestData::new,
                             ConsumerGroupHeartbeatHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.CONSUMER_GROUP_DESCRIBE,
                             1,
                             ConsumerGroupDescribeRequestData::new,
                             ConsumerGroupDescribeHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.ADD_PARTITIONS_TO_TXN,
                             3,
                             AddPartitionsToTxnRequestData::new,
                             TransactionHandlers::addPartitions),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.ADD_OFFSETS_TO_TXN,
                             3,
                             AddOffsetsToTxnRequestData::new,
                             TransactionHandlers::addOffsets),
-                    new Api<>(ApiKeys.END_TXN, 3, EndTxnRequestData::new, TransactionHandlers::end),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
+                            ApiKeys.END_TXN, 3, EndTxnRequestData::new, TransactionHandlers::end),
+                    new SupportedKafkaApi<>(
                             ApiKeys.TXN_OFFSET_COMMIT,
                             3,
                             TxnOffsetCommitRequestData::new,
                             TxnOffsetCommitHandler::answer),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.LIST_TRANSACTIONS,
                             1,
                             ListTransactionsRequestData::new,
                             TransactionListHandlers::list),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.DESCRIBE_TRANSACTIONS,
                             0,
                             DescribeTransactionsRequestData::new,
                             TransactionListHandlers::describe),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.DESCRIBE_PRODUCERS,
                             0,
                             DescribeProducersRequestData::new,
                             TransactionListHandlers::producers),
-                    new Api<>(
+                    new SupportedKafkaApi<>(
                             ApiKeys.SHARE_GROUP_HEARTBEAT,
                             1,
                             ShareGroupHeartbeatRequestData::new,

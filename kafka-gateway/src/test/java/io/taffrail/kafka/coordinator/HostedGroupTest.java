@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.taffrail.api.v1.Writer;
-import io.taffrail.kafka.cluster.Caller;
-import io.taffrail.kafka.group.Identity;
-import io.taffrail.kafka.group.Terms;
-import io.taffrail.kafka.group.Verdict;
+import io.taffrail.kafka.cluster.GatewayCaller;
+import io.taffrail.kafka.group.ClassicJoinRequest;
+import io.taffrail.kafka.group.KafkaGroupError;
+import io.taffrail.kafka.group.KafkaMemberIdentity;
 import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
@@ -18,22 +18,23 @@ class HostedGroupTest {
     @Test
     void aPrincipalWithoutMembersDoesNotRenewTheLease() {
         HostedGroup group = new HostedGroup("billing");
-        Caller staying = new Caller(Optional.empty(), null, Optional::empty, Runnable::run);
+        GatewayCaller staying =
+                new GatewayCaller(Optional.empty(), null, Optional::empty, Runnable::run);
         group.admitted.put("token:gone", staying.on(Runnable::run));
         group.admitted.put(staying.principal(), staying);
-        Terms terms =
-                new Terms(
+        ClassicJoinRequest terms =
+                new ClassicJoinRequest(
                         "client",
                         "host:1",
                         10_000,
                         10_000,
                         "consumer",
-                        List.of(new Terms.Protocol("range", ByteString.EMPTY)),
+                        List.of(new ClassicJoinRequest.Protocol("range", ByteString.EMPTY)),
                         false,
                         false);
         group.classic.join(
                 0,
-                new Identity("", Optional.empty(), staying.principal()),
+                new KafkaMemberIdentity("", Optional.empty(), staying.principal()),
                 terms,
                 "a",
                 answer -> {});
@@ -59,36 +60,42 @@ class HostedGroupTest {
     @Test
     void aProducerOfAnotherUserCommitsForAMemberThatWaitsForItsAssignment() {
         HostedGroup group = new HostedGroup("billing");
-        Terms terms =
-                new Terms(
+        ClassicJoinRequest terms =
+                new ClassicJoinRequest(
                         "client",
                         "host:1",
                         10_000,
                         10_000,
                         "consumer",
-                        List.of(new Terms.Protocol("range", ByteString.EMPTY)),
+                        List.of(new ClassicJoinRequest.Protocol("range", ByteString.EMPTY)),
                         false,
                         false);
         group.classic.join(
-                0, new Identity("", Optional.empty(), "reader"), terms, "a", answer -> {});
+                0,
+                new KafkaMemberIdentity("", Optional.empty(), "reader"),
+                terms,
+                "a",
+                answer -> {});
         group.classic.tick(5_000);
-        Identity reader = new Identity("a", Optional.empty(), "reader");
-        Identity writer = new Identity("a", Optional.empty(), "writer");
+        KafkaMemberIdentity reader = new KafkaMemberIdentity("a", Optional.empty(), "reader");
+        KafkaMemberIdentity writer = new KafkaMemberIdentity("a", Optional.empty(), "writer");
         Optional<Writer> transaction = Optional.of(Writer.getDefaultInstance());
 
         assertThat(
                         Stream.of(
-                                        new Commit(
+                                        new KafkaOffsetCommit(
                                                 "billing", reader, 1, List.of(), Optional.empty()),
-                                        new Commit(
+                                        new KafkaOffsetCommit(
                                                 "billing", writer, 1, List.of(), Optional.empty()),
-                                        new Commit("billing", writer, 1, List.of(), transaction),
-                                        new Commit("billing", writer, 0, List.of(), transaction))
+                                        new KafkaOffsetCommit(
+                                                "billing", writer, 1, List.of(), transaction),
+                                        new KafkaOffsetCommit(
+                                                "billing", writer, 0, List.of(), transaction))
                                 .map(commit -> commit.verdictIn(group.members(), 5_000)))
                 .containsExactly(
-                        Verdict.REBALANCE_IN_PROGRESS,
-                        Verdict.UNKNOWN_MEMBER_ID,
-                        Verdict.NONE,
-                        Verdict.ILLEGAL_GENERATION);
+                        KafkaGroupError.REBALANCE_IN_PROGRESS,
+                        KafkaGroupError.UNKNOWN_MEMBER_ID,
+                        KafkaGroupError.NONE,
+                        KafkaGroupError.ILLEGAL_GENERATION);
     }
 }

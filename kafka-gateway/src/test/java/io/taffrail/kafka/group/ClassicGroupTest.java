@@ -22,29 +22,29 @@ class ClassicGroupTest {
     private final Map<String, SyncAnswer> synced = new HashMap<>();
     private long nowMs = -1_000_000; // a monotonic clock may be negative
 
-    private static Terms terms(boolean isNew, String... protocols) {
-        return new Terms(
+    private static ClassicJoinRequest terms(boolean isNew, String... protocols) {
+        return new ClassicJoinRequest(
                 "client",
                 "host:1",
                 SESSION_MS,
                 REBALANCE_MS,
                 "consumer",
                 Stream.of(protocols)
-                        .map(name -> new Terms.Protocol(name, ByteString.EMPTY))
+                        .map(name -> new ClassicJoinRequest.Protocol(name, ByteString.EMPTY))
                         .toList(),
                 isNew,
                 isNew);
     }
 
-    private static Identity member(String id) {
-        return new Identity(id, Optional.empty(), "alice");
+    private static KafkaMemberIdentity member(String id) {
+        return new KafkaMemberIdentity(id, Optional.empty(), "alice");
     }
 
-    private static Identity instance(String id, String name) {
-        return new Identity(id, Optional.of(name), "alice");
+    private static KafkaMemberIdentity instance(String id, String name) {
+        return new KafkaMemberIdentity(id, Optional.of(name), "alice");
     }
 
-    private void join(String id, Identity sender, Terms terms) {
+    private void join(String id, KafkaMemberIdentity sender, ClassicJoinRequest terms) {
         joined.remove(id);
         group.join(nowMs, sender, terms, id, answer -> joined.put(id, answer));
     }
@@ -99,7 +99,7 @@ class ClassicGroupTest {
         sync("b");
         assertThat(synced).isEmpty();
         assertThat(group.mayCommit(nowMs, member("b"), 1, Map.of()))
-                .isEqualTo(Verdict.REBALANCE_IN_PROGRESS);
+                .isEqualTo(KafkaGroupError.REBALANCE_IN_PROGRESS);
         sync("a");
         assertThat(synced.get("b").assignment()).isEqualTo(SHARE);
     }
@@ -108,15 +108,17 @@ class ClassicGroupTest {
     void aMemberCommitsDuringARebalanceButNotAfterIt() {
         stableWithTwo();
         joinNew("c");
-        assertThat(group.heartbeat(nowMs, member("a"), 1)).isEqualTo(Verdict.REBALANCE_IN_PROGRESS);
-        assertThat(group.mayCommit(nowMs, member("a"), 1, Map.of())).isEqualTo(Verdict.NONE);
+        assertThat(group.heartbeat(nowMs, member("a"), 1))
+                .isEqualTo(KafkaGroupError.REBALANCE_IN_PROGRESS);
+        assertThat(group.mayCommit(nowMs, member("a"), 1, Map.of()))
+                .isEqualTo(KafkaGroupError.NONE);
         rejoin("a");
         rejoin("b");
         sync("a");
         assertThat(group.mayCommit(nowMs, member("a"), 1, Map.of()))
-                .isEqualTo(Verdict.ILLEGAL_GENERATION);
+                .isEqualTo(KafkaGroupError.ILLEGAL_GENERATION);
         assertThat(group.mayCommit(nowMs, member(""), -1, Map.of()))
-                .isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
+                .isEqualTo(KafkaGroupError.UNKNOWN_MEMBER_ID);
     }
 
     @Test
@@ -136,14 +138,14 @@ class ClassicGroupTest {
         sync("b");
         pass(REBALANCE_MS);
         assertThat(ids()).containsExactly("b");
-        assertThat(synced.get("b").verdict()).isEqualTo(Verdict.REBALANCE_IN_PROGRESS);
+        assertThat(synced.get("b").verdict()).isEqualTo(KafkaGroupError.REBALANCE_IN_PROGRESS);
     }
 
     @Test
     void aSilentMemberIsRemovedAfterItsSession() {
         stableWithTwo();
         pass(SESSION_MS - 1);
-        assertThat(group.heartbeat(nowMs, member("a"), 1)).isEqualTo(Verdict.NONE);
+        assertThat(group.heartbeat(nowMs, member("a"), 1)).isEqualTo(KafkaGroupError.NONE);
         pass(1);
         assertThat(ids()).containsExactly("a");
         pass(SESSION_MS);
@@ -156,9 +158,9 @@ class ClassicGroupTest {
         join("b2", instance("", "pod"), terms(true, "range"));
         sync("b2");
         assertThat(synced.get("b2").assignment()).isEqualTo(SHARE);
-        assertThat(group.heartbeat(nowMs, member("a"), 1)).isEqualTo(Verdict.NONE);
+        assertThat(group.heartbeat(nowMs, member("a"), 1)).isEqualTo(KafkaGroupError.NONE);
         assertThat(group.mayCommit(nowMs, instance("b", "pod"), 1, Map.of()))
-                .isEqualTo(Verdict.FENCED_INSTANCE_ID);
+                .isEqualTo(KafkaGroupError.FENCED_INSTANCE_ID);
     }
 
     @Test
@@ -173,12 +175,16 @@ class ClassicGroupTest {
     @Test
     void anotherPrincipalCannotActAsAMember() {
         stableWithTwo();
-        Identity stranger = new Identity("a", Optional.empty(), "mallory");
+        KafkaMemberIdentity stranger = new KafkaMemberIdentity("a", Optional.empty(), "mallory");
         assertThat(group.mayCommit(nowMs, stranger, 1, Map.of()))
-                .isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
-        assertThat(group.leave(nowMs, stranger)).isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
-        join("m", new Identity("", Optional.of("pod"), "mallory"), terms(false, "range"));
-        assertThat(joined.get("m").verdict()).isEqualTo(Verdict.COORDINATOR_LOAD_IN_PROGRESS);
+                .isEqualTo(KafkaGroupError.UNKNOWN_MEMBER_ID);
+        assertThat(group.leave(nowMs, stranger)).isEqualTo(KafkaGroupError.UNKNOWN_MEMBER_ID);
+        join(
+                "m",
+                new KafkaMemberIdentity("", Optional.of("pod"), "mallory"),
+                terms(false, "range"));
+        assertThat(joined.get("m").verdict())
+                .isEqualTo(KafkaGroupError.COORDINATOR_LOAD_IN_PROGRESS);
         assertThat(ids()).containsExactly("a", "b");
     }
 
@@ -186,8 +192,11 @@ class ClassicGroupTest {
     void aStaticMemberRestartsAsAnotherUser() {
         stableWithTwo();
         pass(SESSION_MS / 2);
-        join("c", new Identity("", Optional.of("pod"), "successor"), terms(false, "range"));
-        assertThat(joined.get("c").verdict()).isEqualTo(Verdict.NONE);
+        join(
+                "c",
+                new KafkaMemberIdentity("", Optional.of("pod"), "successor"),
+                terms(false, "range"));
+        assertThat(joined.get("c").verdict()).isEqualTo(KafkaGroupError.NONE);
         assertThat(ids()).containsExactly("a", "c");
     }
 
@@ -199,16 +208,17 @@ class ClassicGroupTest {
         join("d", member(""), terms(false, "own"));
         pass(ClassicGroup.FIRST_DELAY_MS);
         assertThat(joined.get("a").protocol()).isEqualTo("sticky");
-        assertThat(joined.get("d").verdict()).isEqualTo(Verdict.INCONSISTENT_GROUP_PROTOCOL);
+        assertThat(joined.get("d").verdict())
+                .isEqualTo(KafkaGroupError.INCONSISTENT_GROUP_PROTOCOL);
     }
 
     @Test
     void offeredIdsAreLimitedAndExpire() {
         IntStream.rangeClosed(0, ClassicGroup.MAX_MEMBERS)
                 .forEach(i -> join("m" + i, member(""), terms(true, "range")));
-        assertThat(joined.get("m0").verdict()).isEqualTo(Verdict.MEMBER_ID_REQUIRED);
+        assertThat(joined.get("m0").verdict()).isEqualTo(KafkaGroupError.MEMBER_ID_REQUIRED);
         assertThat(joined.get("m" + ClassicGroup.MAX_MEMBERS).verdict())
-                .isEqualTo(Verdict.GROUP_MAX_SIZE_REACHED);
+                .isEqualTo(KafkaGroupError.GROUP_MAX_SIZE_REACHED);
         pass(SESSION_MS);
         assertThat(group.isUnused()).isTrue();
     }
@@ -220,7 +230,7 @@ class ClassicGroupTest {
         sync("b", new ChosenProtocol(Optional.of("consumer"), Optional.of("sticky")));
         assertThat(synced.values())
                 .extracting(SyncAnswer::verdict)
-                .containsOnly(Verdict.INCONSISTENT_GROUP_PROTOCOL);
+                .containsOnly(KafkaGroupError.INCONSISTENT_GROUP_PROTOCOL);
 
         sync("b", new ChosenProtocol(Optional.of("consumer"), Optional.of("range")));
         assertThat(synced.get("b").assignment()).isEqualTo(SHARE);
@@ -231,8 +241,9 @@ class ClassicGroupTest {
         stableWithTwo();
 
         assertThat(group.mayCommit(nowMs, instance("b", "other"), 1, Map.of()))
-                .isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
-        assertThat(group.leave(nowMs, instance("a", "other"))).isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
+                .isEqualTo(KafkaGroupError.UNKNOWN_MEMBER_ID);
+        assertThat(group.leave(nowMs, instance("a", "other")))
+                .isEqualTo(KafkaGroupError.UNKNOWN_MEMBER_ID);
     }
 
     @Test

@@ -25,13 +25,14 @@ class ConsumerGroupTest {
     private long nowMs = -1_000_000; // a monotonic clock may be negative
 
     /** Members whose names begin with "static" share an instance id. */
-    private static Identity sender(String id) {
-        return new Identity(id, Optional.of("instance").filter(any -> id.startsWith("static")), "");
+    private static KafkaMemberIdentity sender(String id) {
+        return new KafkaMemberIdentity(
+                id, Optional.of("instance").filter(any -> id.startsWith("static")), "");
     }
 
-    private Beat.Answer send(Identity sender, int epoch, Set<Integer> reads) {
-        Beat beat =
-                new Beat(
+    private GroupHeartbeat.Answer send(KafkaMemberIdentity sender, int epoch, Set<Integer> reads) {
+        GroupHeartbeat beat =
+                new GroupHeartbeat(
                         sender,
                         epoch,
                         "client",
@@ -42,24 +43,25 @@ class ConsumerGroupTest {
                         Optional.empty(),
                         Optional.empty(),
                         Optional.of(Map.of(ID, reads)));
-        return group.heartbeat(nowMs, beat, List.of(new Subscription.Topic("t", ID, partitions)));
+        return group.heartbeat(
+                nowMs, beat, List.of(new KafkaTopicSubscription.Topic("t", ID, partitions)));
     }
 
-    private Beat.Answer lose(String id) {
+    private GroupHeartbeat.Answer lose(String id) {
         return send(sender(id), epochs.getOrDefault(id, 0), owned.getOrDefault(id, Set.of()));
     }
 
-    private Verdict beat(String id) {
+    private KafkaGroupError beat(String id) {
         return obey(id, lose(id));
     }
 
-    private Verdict obey(String id, Beat.Answer answer) {
-        if (answer.verdict() == Verdict.NONE) {
+    private KafkaGroupError obey(String id, GroupHeartbeat.Answer answer) {
+        if (answer.verdict() == KafkaGroupError.NONE) {
             epochs.put(id, answer.epoch());
             owned.put(
                     id,
                     answer.assignment().orElseThrow().stream()
-                            .map(Subscription.Partition::number)
+                            .map(KafkaTopicSubscription.Partition::number)
                             .collect(Collectors.toSet()));
         }
         return answer.verdict();
@@ -68,12 +70,12 @@ class ConsumerGroupTest {
     private void settle() {
         for (int round = 0; round < 4; round++, nowMs += ConsumerGroup.pauseMs(group.size())) {
             List.copyOf(epochs.keySet())
-                    .forEach(id -> assertThat(beat(id)).isEqualTo(Verdict.NONE));
+                    .forEach(id -> assertThat(beat(id)).isEqualTo(KafkaGroupError.NONE));
         }
         assertThat(group.state()).isEqualTo(ClassicGroup.State.STABLE);
     }
 
-    private Verdict commit(String id, int epoch, int partition) {
+    private KafkaGroupError commit(String id, int epoch, int partition) {
         return group.mayCommit(nowMs, sender(id), epoch, Map.of("t", Set.of(partition)));
     }
 
@@ -103,7 +105,7 @@ class ConsumerGroupTest {
 
         group.tick(nowMs + 10_000);
 
-        assertThat(beat("a")).isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
+        assertThat(beat("a")).isEqualTo(KafkaGroupError.UNKNOWN_MEMBER_ID);
         beat("b");
         assertThat(owned.get("b")).containsExactly(0, 1);
     }
@@ -115,8 +117,8 @@ class ConsumerGroupTest {
         lose("a");
 
         assertThat(send(sender("a"), epochs.get("a"), Set.of(7)).verdict())
-                .isEqualTo(Verdict.FENCED_MEMBER_EPOCH);
-        assertThat(beat("a")).isEqualTo(Verdict.NONE);
+                .isEqualTo(KafkaGroupError.FENCED_MEMBER_EPOCH);
+        assertThat(beat("a")).isEqualTo(KafkaGroupError.NONE);
         assertThat(owned.get("a")).containsExactly(0, 1, 2);
     }
 
@@ -126,15 +128,15 @@ class ConsumerGroupTest {
         int first = epochs.get("a");
         beat("b");
         settle();
-        assertThat(commit("a", first, 0)).isEqualTo(Verdict.NONE);
-        assertThat(commit("a", first, 1)).isEqualTo(Verdict.STALE_MEMBER_EPOCH);
+        assertThat(commit("a", first, 0)).isEqualTo(KafkaGroupError.NONE);
+        assertThat(commit("a", first, 1)).isEqualTo(KafkaGroupError.STALE_MEMBER_EPOCH);
 
-        send(sender("b"), Beat.LEAVES, Set.of());
+        send(sender("b"), GroupHeartbeat.LEAVES, Set.of());
         beat("a");
 
-        assertThat(commit("a", first, 1)).isEqualTo(Verdict.STALE_MEMBER_EPOCH);
-        assertThat(commit("a", epochs.get("a"), 1)).isEqualTo(Verdict.NONE);
-        assertThat(commit("b", epochs.get("b"), 1)).isEqualTo(Verdict.UNKNOWN_MEMBER_ID);
+        assertThat(commit("a", first, 1)).isEqualTo(KafkaGroupError.STALE_MEMBER_EPOCH);
+        assertThat(commit("a", epochs.get("a"), 1)).isEqualTo(KafkaGroupError.NONE);
+        assertThat(commit("b", epochs.get("b"), 1)).isEqualTo(KafkaGroupError.UNKNOWN_MEMBER_ID);
     }
 
     @Test
@@ -143,38 +145,40 @@ class ConsumerGroupTest {
         beat("static-1");
         settle();
         int epoch = epochs.get("a");
-        assertThat(beat("static-2")).isEqualTo(Verdict.UNRELEASED_INSTANCE_ID);
+        assertThat(beat("static-2")).isEqualTo(KafkaGroupError.UNRELEASED_INSTANCE_ID);
 
-        send(sender("static-1"), Beat.PAUSES, Set.of());
+        send(sender("static-1"), GroupHeartbeat.PAUSES, Set.of());
         beat("a");
         beat("static-2");
 
         assertThat(owned.get("static-2")).isEqualTo(owned.get("static-1")).hasSize(1);
         assertThat(epochs.get("a")).isEqualTo(epoch);
-        assertThat(beat("static-1")).isEqualTo(Verdict.FENCED_INSTANCE_ID);
+        assertThat(beat("static-1")).isEqualTo(KafkaGroupError.FENCED_INSTANCE_ID);
     }
 
     @Test
     void anotherUserGetsTheInstanceOnlyOfAMemberThatHasStopped() {
-        Identity successor = new Identity("next", Optional.of("instance"), "token:other");
+        KafkaMemberIdentity successor =
+                new KafkaMemberIdentity("next", Optional.of("instance"), "token:other");
         beat("static-1");
-        assertThat(send(successor, Beat.JOINS, Set.of()).verdict())
-                .isEqualTo(Verdict.UNRELEASED_INSTANCE_ID);
+        assertThat(send(successor, GroupHeartbeat.JOINS, Set.of()).verdict())
+                .isEqualTo(KafkaGroupError.UNRELEASED_INSTANCE_ID);
 
-        send(sender("static-1"), Beat.PAUSES, Set.of());
+        send(sender("static-1"), GroupHeartbeat.PAUSES, Set.of());
 
-        assertThat(send(successor, Beat.JOINS, Set.of()).verdict()).isEqualTo(Verdict.NONE);
+        assertThat(send(successor, GroupHeartbeat.JOINS, Set.of()).verdict())
+                .isEqualTo(KafkaGroupError.NONE);
     }
 
     @Test
     void anotherPrincipalCannotActAsAMember() {
         beat("a");
-        Identity other = new Identity("a", Optional.empty(), "token:other");
+        KafkaMemberIdentity other = new KafkaMemberIdentity("a", Optional.empty(), "token:other");
 
         assertThat(
-                        IntStream.of(0, 1, Beat.LEAVES)
+                        IntStream.of(0, 1, GroupHeartbeat.LEAVES)
                                 .mapToObj(epoch -> send(other, epoch, Set.of()).verdict()))
-                .containsOnly(Verdict.UNKNOWN_MEMBER_ID);
+                .containsOnly(KafkaGroupError.UNKNOWN_MEMBER_ID);
     }
 
     @Test
@@ -185,7 +189,7 @@ class ConsumerGroupTest {
             switch (random.nextInt(12)) {
                 case 0 -> lose(id);
                 case 1 -> {
-                    send(sender(id), Beat.LEAVES, Set.of());
+                    send(sender(id), GroupHeartbeat.LEAVES, Set.of());
                     epochs.remove(id);
                     owned.remove(id);
                 }
@@ -196,7 +200,7 @@ class ConsumerGroupTest {
                 }
                 case 3 -> partitions = 2 + step / 1_000;
                 default -> {
-                    if (beat(id) != Verdict.NONE) {
+                    if (beat(id) != KafkaGroupError.NONE) {
                         epochs.remove(id);
                         owned.remove(id);
                     }
@@ -215,7 +219,7 @@ class ConsumerGroupTest {
     void n7ManyMembersThatJoinTogetherShareFewTargets() {
         partitions = 1_000;
         for (int i = 0; i < 400; i++, nowMs++) {
-            assertThat(beat("member-" + i)).isEqualTo(Verdict.NONE);
+            assertThat(beat("member-" + i)).isEqualTo(KafkaGroupError.NONE);
         }
         assertThat(Set.copyOf(epochs.values())).hasSizeLessThan(30);
 
@@ -242,7 +246,7 @@ class ConsumerGroupTest {
         ConsumerGroupView stored = group.view();
         long storedRevision = group.revision();
         assertThat(lose("b").revision()).isGreaterThan(storedRevision);
-        Beat.Answer revocation = lose("a");
+        GroupHeartbeat.Answer revocation = lose("a");
         assertThat(revocation.assignment().orElseThrow()).hasSize(1);
         assertThat(revocation.revision()).isLessThanOrEqualTo(storedRevision);
 
@@ -269,7 +273,8 @@ class ConsumerGroupTest {
                 storedRevision = 0;
                 continue;
             }
-            Beat.Answer answer = event == 1 ? send(sender(id), Beat.LEAVES, Set.of()) : lose(id);
+            GroupHeartbeat.Answer answer =
+                    event == 1 ? send(sender(id), GroupHeartbeat.LEAVES, Set.of()) : lose(id);
             if (event == 2) {
                 continue; // the store fails
             }
@@ -277,7 +282,7 @@ class ConsumerGroupTest {
                 stored = group.view();
                 storedRevision = group.revision();
             }
-            if (event == 1 || obey(id, answer) != Verdict.NONE) {
+            if (event == 1 || obey(id, answer) != KafkaGroupError.NONE) {
                 epochs.remove(id);
                 owned.remove(id);
             }
@@ -314,8 +319,8 @@ class ConsumerGroupTest {
     void n2AMemberMayLoseSeveralAnswersInARow() {
         beat("a");
         for (partitions = 3; partitions < 6; partitions++) {
-            assertThat(lose("a").verdict()).isEqualTo(Verdict.NONE);
+            assertThat(lose("a").verdict()).isEqualTo(KafkaGroupError.NONE);
         }
-        assertThat(beat("a")).isEqualTo(Verdict.NONE);
+        assertThat(beat("a")).isEqualTo(KafkaGroupError.NONE);
     }
 }

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
-import io.taffrail.kafka.memory.Memory;
+import io.taffrail.kafka.memory.GatewayMemoryPlan;
 import io.taffrail.testseed.Mutations;
 import java.nio.ByteBuffer;
 import java.time.Duration;
@@ -18,7 +18,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** Client that sends damaged frames in random pieces to a connection, which echoes each request. */
 public final class FrameFuzzer {
-    private static final int MAX_REQUEST_BYTES = 2 * Memory.FREE_BYTES;
+    private static final int MAX_REQUEST_BYTES = 2 * GatewayMemoryPlan.FREE_BYTES;
 
     /** So small that the second large request waits for memory. */
     private static final int HEAP_BYTES = 16 * MAX_REQUEST_BYTES;
@@ -28,9 +28,9 @@ public final class FrameFuzzer {
     /** Checks that only an invalid size ends the connection, and that it releases all memory. */
     public static void tryOnce(Random random) {
         ByteBuf sent = frames(random);
-        Memory memory = new Memory(HEAP_BYTES);
+        GatewayMemoryPlan memory = new GatewayMemoryPlan(HEAP_BYTES);
         EmbeddedChannel channel = new EmbeddedChannel();
-        channel.pipeline().addLast(new Connection(channel, new Echo(), memory, ""));
+        channel.pipeline().addLast(new KafkaConnection(channel, new Echo(), memory, ""));
         ByteBuf unsent = sent.duplicate();
         while (unsent.isReadable() && channel.isOpen()) {
             int most = Math.min(unsent.readableBytes(), random.nextBoolean() ? 5 : HEAP_BYTES);
@@ -77,14 +77,14 @@ public final class FrameFuzzer {
         return true;
     }
 
-    private static final class Echo implements Conversation {
+    private static final class Echo implements KafkaRequestProcessor {
         @Override
         public int maxRequestBytes(int wantedBytes) {
             return MAX_REQUEST_BYTES;
         }
 
         @Override
-        public Conversation.Exchange parse(ByteBuffer frame) {
+        public KafkaRequestProcessor.Exchange parse(ByteBuffer frame) {
             return new Echoed(frame);
         }
 
@@ -101,7 +101,7 @@ public final class FrameFuzzer {
     }
 
     private record Echoed(ByteBuffer frame)
-            implements Conversation.Exchange, Conversation.Response {
+            implements KafkaRequestProcessor.Exchange, KafkaRequestProcessor.Response {
         @Override
         public boolean hasShortResponse() {
             return false;
@@ -123,7 +123,7 @@ public final class FrameFuzzer {
         }
 
         @Override
-        public CompletableFuture<Conversation.Response> start() {
+        public CompletableFuture<KafkaRequestProcessor.Response> start() {
             return CompletableFuture.completedFuture(this);
         }
 

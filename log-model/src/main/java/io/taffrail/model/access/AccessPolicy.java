@@ -258,17 +258,17 @@ public final class AccessPolicy {
     }
 
     /** Returns the part that concerns one principal. */
-    public Rights rightsOf(String principal) {
+    public PrincipalRights rightsOf(String principal) {
         Map<Boolean, List<KafkaAcl>> isExact =
                 acls.byPrincipal
                         .matching(principal)
                         .collect(Collectors.partitioningBy(KafkaAcl::exact));
         List<Quota> matching = quotas(principal);
-        return new Rights(
+        return new PrincipalRights(
                 KafkaAcl.withRules(
                         rules.byPrincipal.matching(principal).toList(), isExact.get(false)),
                 isExact.get(true),
-                matching.isEmpty() ? Rights.ALL.quota() : matching.getLast());
+                matching.isEmpty() ? PrincipalRights.ALL.quota() : matching.getLast());
     }
 
     @Override

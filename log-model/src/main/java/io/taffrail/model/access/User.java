@@ -17,7 +17,10 @@ import java.util.stream.Stream;
  * @param verifiers at most one for each mechanism, in their order; none if the user does not exist
  * @param oldVerifiers the same for its old password, which works until it is revoked (U9)
  */
-public record User(String name, List<Verifier> verifiers, List<Verifier> oldVerifiers) {
+public record User(
+        String name,
+        List<ScramPasswordVerifier> verifiers,
+        List<ScramPasswordVerifier> oldVerifiers) {
     private static final Pattern NAME = Pattern.compile("[!-~&&[^:=,*]]{1,128}");
 
     public User {
@@ -26,12 +29,14 @@ public record User(String name, List<Verifier> verifiers, List<Verifier> oldVeri
     }
 
     /** Creates a user without an old password. */
-    public User(String name, List<Verifier> verifiers) {
+    public User(String name, List<ScramPasswordVerifier> verifiers) {
         this(name, verifiers, List.of());
     }
 
-    private static List<Verifier> ordered(List<Verifier> verifiers) {
-        return verifiers.stream().sorted(Comparator.comparing(Verifier::mechanism)).toList();
+    private static List<ScramPasswordVerifier> ordered(List<ScramPasswordVerifier> verifiers) {
+        return verifiers.stream()
+                .sorted(Comparator.comparing(ScramPasswordVerifier::mechanism))
+                .toList();
     }
 
     public static boolean isName(String text) {
@@ -58,19 +63,19 @@ public record User(String name, List<Verifier> verifiers, List<Verifier> oldVeri
     }
 
     /** Returns the verifiers of both passwords, the old ones last. */
-    public List<Verifier> accepted() {
+    public List<ScramPasswordVerifier> accepted() {
         return oldVerifiers.isEmpty()
                 ? verifiers
                 : Stream.concat(verifiers.stream(), oldVerifiers.stream()).toList();
     }
 
     /** Returns those of one mechanism. */
-    public List<Verifier> accepted(Mechanism mechanism) {
+    public List<ScramPasswordVerifier> accepted(ScramVariant mechanism) {
         return accepted().stream().filter(each -> each.mechanism() == mechanism).toList();
     }
 
     /** Returns the user's own copy of a verifier, which has its secret. */
-    public Optional<Verifier> find(Verifier wanted) {
+    public Optional<ScramPasswordVerifier> find(ScramPasswordVerifier wanted) {
         return accepted().stream().filter(wanted::hasKeysOf).findFirst();
     }
 
@@ -84,8 +89,9 @@ public record User(String name, List<Verifier> verifiers, List<Verifier> oldVeri
                     "user %s has an old password already. Once no program needs it, run 'taffrail user revoke-old %1$s'. To go back to it, run 'taffrail user password %1$s --password-file FILE' with the old token"
                             .formatted(name));
         }
-        return Stream.of(Mechanism.values())
-                .filter(each -> next.accepted(each).stream().map(Salt::of).distinct().count() > 1)
+        return Stream.of(ScramVariant.values())
+                .filter(each ->
+                        next.accepted(each).stream().map(ScramSalt::of).distinct().count() > 1)
                 .findFirst()
                 .map(each ->
                         "both passwords of user %s need the same salt and iterations for %s"
@@ -103,13 +109,13 @@ public record User(String name, List<Verifier> verifiers, List<Verifier> oldVeri
         };
     }
 
-    private Verifier own(Verifier wanted) {
+    private ScramPasswordVerifier own(ScramPasswordVerifier wanted) {
         return find(wanted).orElse(wanted);
     }
 
     private User rotated(UserChange change) {
-        List<Verifier> next = change.verifiers().stream().map(this::own).toList();
-        List<Verifier> old;
+        List<ScramPasswordVerifier> next = change.verifiers().stream().map(this::own).toList();
+        List<ScramPasswordVerifier> old;
         if (!change.oldVerifiers().isEmpty()) {
             old = change.oldVerifiers().stream().map(this::own).toList();
         } else if (next.containsAll(verifiers)) {
@@ -128,11 +134,11 @@ public record User(String name, List<Verifier> verifiers, List<Verifier> oldVeri
      * tool of Kafka replaces only the SCRAM-SHA-512 of `user create`, that password must not go on
      * working with SCRAM-SHA-256.
      */
-    private List<Verifier> replaced(UserChange change) {
-        Map<Mechanism, Verifier> result = new EnumMap<>(Mechanism.class);
+    private List<ScramPasswordVerifier> replaced(UserChange change) {
+        Map<ScramVariant, ScramPasswordVerifier> result = new EnumMap<>(ScramVariant.class);
         Set<String> ended = new HashSet<>();
-        for (Verifier present : verifiers) {
-            Optional<Verifier> wanted = change.verifier(present.mechanism());
+        for (ScramPasswordVerifier present : verifiers) {
+            Optional<ScramPasswordVerifier> wanted = change.verifier(present.mechanism());
             if (wanted.filter(present::hasKeysOf).isPresent()) {
                 result.put(present.mechanism(), present);
             } else if (wanted.isPresent() || change.removed().contains(present.mechanism())) {

@@ -14,11 +14,11 @@ import java.util.function.UnaryOperator;
  */
 public record UserChange(
         String name,
-        List<Verifier> verifiers,
-        List<Mechanism> removed,
+        List<ScramPasswordVerifier> verifiers,
+        List<ScramVariant> removed,
         boolean mustBeNew,
         Kind kind,
-        List<Verifier> oldVerifiers) {
+        List<ScramPasswordVerifier> oldVerifiers) {
     /** Effect of a change on the passwords that the user had (U9). */
     public enum Kind {
         /** Sets or removes verifiers, and ends the old password. */
@@ -58,28 +58,33 @@ public record UserChange(
 
     /** Creates a change of the kind {@link Kind#REPLACE}. */
     public UserChange(
-            String name, List<Verifier> verifiers, List<Mechanism> removed, boolean mustBeNew) {
+            String name,
+            List<ScramPasswordVerifier> verifiers,
+            List<ScramVariant> removed,
+            boolean mustBeNew) {
         this(name, verifiers, removed, mustBeNew, Kind.REPLACE, List.of());
     }
 
-    private static boolean repeatsAMechanism(List<Verifier> verifiers) {
-        return verifiers.stream().map(Verifier::mechanism).distinct().count() < verifiers.size();
+    private static boolean repeatsAMechanism(List<ScramPasswordVerifier> verifiers) {
+        return verifiers.stream().map(ScramPasswordVerifier::mechanism).distinct().count()
+                < verifiers.size();
     }
 
-    public static UserChange set(String name, List<Verifier> verifiers) {
+    public static UserChange set(String name, List<ScramPasswordVerifier> verifiers) {
         return new UserChange(name, verifiers, List.of(), false);
     }
 
     /**
      * Returns the change that sets a password and an old one. Without old verifiers, none stays.
      */
-    public static UserChange set(String name, List<Verifier> verifiers, List<Verifier> old) {
+    public static UserChange set(
+            String name, List<ScramPasswordVerifier> verifiers, List<ScramPasswordVerifier> old) {
         return new UserChange(
                 name, verifiers, List.of(), false, old.isEmpty() ? Kind.REPLACE : Kind.ROTATE, old);
     }
 
     /** Returns the change that sets a password, and keeps the present one as the old one. */
-    public static UserChange rotate(String name, List<Verifier> verifiers) {
+    public static UserChange rotate(String name, List<ScramPasswordVerifier> verifiers) {
         return new UserChange(name, verifiers, List.of(), false, Kind.ROTATE, List.of());
     }
 
@@ -88,11 +93,11 @@ public record UserChange(
     }
 
     public static UserChange delete(String name) {
-        return new UserChange(name, List.of(), List.of(Mechanism.values()), false);
+        return new UserChange(name, List.of(), List.of(ScramVariant.values()), false);
     }
 
     /** Returns this change after a function has changed the verifiers of each of its passwords. */
-    public UserChange withEachPassword(UnaryOperator<List<Verifier>> change) {
+    public UserChange withEachPassword(UnaryOperator<List<ScramPasswordVerifier>> change) {
         return new UserChange(
                 name,
                 change.apply(verifiers),
@@ -102,7 +107,7 @@ public record UserChange(
                 change.apply(oldVerifiers));
     }
 
-    Optional<Verifier> verifier(Mechanism mechanism) {
+    Optional<ScramPasswordVerifier> verifier(ScramVariant mechanism) {
         return verifiers.stream().filter(each -> each.mechanism() == mechanism).findFirst();
     }
 }

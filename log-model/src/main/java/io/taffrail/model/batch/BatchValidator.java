@@ -67,7 +67,7 @@ public final class BatchValidator {
         if (Compression.byId(batch.compressionId()).isEmpty()) {
             return unsupported("compression", "codec " + batch.compressionId() + " is unknown");
         }
-        int allowed = Markers.flagsOfBatches(batch.producerId());
+        int allowed = TransactionMarkers.flagsOfBatches(batch.producerId());
         if (batch.flags() != allowed) {
             return unsupported(
                     "flags",
@@ -134,7 +134,7 @@ public final class BatchValidator {
     }
 
     private Optional<LogFailure> checkRecords(ProducedBatch batch) {
-        RecordTally tally = new RecordTally(batch, limits.keyRequired());
+        BatchHeaderCheck tally = new BatchHeaderCheck(batch, limits.keyRequired());
         try {
             Compression compression = Compression.byId(batch.compressionId()).orElseThrow();
             if (compression == Compression.NONE) {
@@ -152,7 +152,7 @@ public final class BatchValidator {
         }
     }
 
-    private void walk(ByteBuffer records, RecordTally tally) throws CorruptRecordsException {
+    private void walk(ByteBuffer records, BatchHeaderCheck tally) throws CorruptRecordsException {
         if (records.remaining() > limits.maxDecompressedBytes()) {
             throw CorruptRecordsException.tooLarge(limits.maxDecompressedBytes());
         }
@@ -164,7 +164,8 @@ public final class BatchValidator {
         }
     }
 
-    private void decompressAndWalk(Compression compression, ByteBuffer records, RecordTally tally)
+    private void decompressAndWalk(
+            Compression compression, ByteBuffer records, BatchHeaderCheck tally)
             throws IOException {
         try (InputStream in = compression.decompressing(records, limits.maxDecompressedBytes())) {
             RecordStreamWalker walker = new RecordStreamWalker(in);

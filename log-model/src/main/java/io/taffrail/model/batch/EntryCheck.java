@@ -192,7 +192,8 @@ public enum EntryCheck {
         }
         return WriterIds.isWriter(RecordBatchLayout.producerId(b, at))
                 && (ofProducer == RecordBatchLayout.FLAG_TRANSACTIONAL
-                        || (flags == Markers.FLAGS && RecordBatchLayout.recordCount(b, at) == 0));
+                        || (flags == TransactionMarkers.FLAGS
+                                && RecordBatchLayout.recordCount(b, at) == 0));
     }
 
     private static boolean hasPlausibleCounts(ByteBuffer b, int at) {

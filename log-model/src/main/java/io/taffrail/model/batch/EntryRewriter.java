@@ -41,7 +41,7 @@ public final class EntryRewriter {
      * @throws MalformedRecordsException if the payload breaks a rule or is too large
      */
     public Optional<ByteBuffer> rewrite(
-            ByteBuffer entry, int at, RecordFilter keep, boolean keepEmpty) {
+            ByteBuffer entry, int at, CompactionRecordFilter keep, boolean keepEmpty) {
         ByteBuffer payload = decompress(entry, at);
         Selection selection = new Selection(payload);
         selection.walk(keep, RecordBatchLayout.baseOffset(entry, at));
@@ -121,7 +121,7 @@ public final class EntryRewriter {
             this.cursor = new RecordCursor(payload);
         }
 
-        void walk(RecordFilter filter, long baseOffset) {
+        void walk(CompactionRecordFilter filter, long baseOffset) {
             kept.clear();
             while (cursor.next()) {
                 if (filter.keep(cursor, baseOffset + cursor.offsetDelta())) {

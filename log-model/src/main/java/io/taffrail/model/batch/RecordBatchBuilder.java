@@ -186,7 +186,7 @@ public final class RecordBatchBuilder {
         }
         return ProducedBatch.builder()
                 .compression(compression)
-                .flags(Markers.flagsOfBatches(producerId))
+                .flags(TransactionMarkers.flagsOfBatches(producerId))
                 .lastOffsetDelta(lastOffsetDelta)
                 .recordCount(recordCount)
                 .baseTimestampMs(baseTimestampMs)

@@ -5,7 +5,7 @@ import static io.taffrail.model.Invariants.check;
 
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.AccessPolicy;
-import io.taffrail.model.tier.Tiers;
+import io.taffrail.model.tier.TieredStorageMetadata;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
@@ -30,7 +30,7 @@ public final class MetadataImage {
                     1,
                     OptionalLong.empty(),
                     AccessPolicy.EMPTY,
-                    Tiers.EMPTY,
+                    TieredStorageMetadata.EMPTY,
                     TreePMap.empty(),
                     HashTreePMap.empty(),
                     TreePMap.empty());
@@ -39,7 +39,7 @@ public final class MetadataImage {
     private final int featureLevel;
     private final OptionalLong moveThrottle;
     private final AccessPolicy access;
-    private final Tiers tiers;
+    private final TieredStorageMetadata tiers;
     private final PSortedMap<Integer, BrokerEntry> brokers;
     private final PMap<TopicId, TopicImage> topics;
     private final PSortedMap<String, TopicId> topicIds;
@@ -52,7 +52,7 @@ public final class MetadataImage {
             int featureLevel,
             OptionalLong moveThrottle,
             AccessPolicy access,
-            Tiers tiers,
+            TieredStorageMetadata tiers,
             PSortedMap<Integer, BrokerEntry> brokers,
             PMap<TopicId, TopicImage> topics,
             PSortedMap<String, TopicId> topicIds) {
@@ -116,7 +116,7 @@ public final class MetadataImage {
         return access;
     }
 
-    public Tiers tiers() {
+    public TieredStorageMetadata tiers() {
         return tiers;
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.model.cluster;
 
-import io.taffrail.model.Downtime;
+import io.taffrail.model.LogDowntime;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
 import java.time.Duration;
@@ -31,7 +31,7 @@ public record TopicEntry(
         int replicationFactor,
         int wantedReplicas,
         SortedMap<String, String> storedDefaults,
-        Optional<Downtime> restoreDowntime) {
+        Optional<LogDowntime> restoreDowntime) {
     /** Internal topic with the state of all consumer groups. Only brokers create it. */
     public static final String GROUPS = "__groups";
 
@@ -144,7 +144,7 @@ public record TopicEntry(
     }
 
     /** Returns a copy with another downtime. */
-    public TopicEntry withRestoreDowntime(Optional<Downtime> downtime) {
+    public TopicEntry withRestoreDowntime(Optional<LogDowntime> downtime) {
         return new TopicEntry(
                 topicId,
                 name,

@@ -2,7 +2,7 @@
 package io.taffrail.model.group;
 
 import io.taffrail.model.TopicPartition;
-import io.taffrail.model.group.Holding.Stage;
+import io.taffrail.model.group.OwnedPartitionState.Stage;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
@@ -26,7 +26,7 @@ import java.util.function.Predicate;
  * (G1).
  */
 public final class MemberState {
-    private final Map<TopicPartition, Holding> holdings = new LinkedHashMap<>();
+    private final Map<TopicPartition, OwnedPartitionState> holdings = new LinkedHashMap<>();
 
     /** Partitions with deliveries since {@link #processedAll}, which each poll calls. */
     private final Set<TopicPartition> delivered = new HashSet<>();
@@ -69,10 +69,12 @@ public final class MemberState {
         List<GrantedPosition> reallyLost = lost.stream().filter(this::lost).toList();
         mayHaveRevoked = true;
         for (GrantedPosition each : revoked) {
-            find(each).filter(holding -> holding.stage() == Stage.OWNED).ifPresent(Holding::revoke);
+            find(each)
+                    .filter(holding -> holding.stage() == Stage.OWNED)
+                    .ifPresent(OwnedPartitionState::revoke);
         }
         for (GrantedPosition each : assigned) {
-            holdings.put(each.partition(), Holding.assigned(each));
+            holdings.put(each.partition(), OwnedPartitionState.assigned(each));
         }
         return reallyLost;
     }
@@ -84,7 +86,7 @@ public final class MemberState {
      * @return false if it was not the owner, or had released the partition itself
      */
     public boolean lost(GrantedPosition partition) {
-        Optional<Holding> lost = find(partition);
+        Optional<OwnedPartitionState> lost = find(partition);
         if (lost.isPresent()) {
             holdings.remove(partition.partition());
             delivered.remove(partition.partition());
@@ -98,7 +100,7 @@ public final class MemberState {
      * #processed} is called.
      */
     public void resume(GrantedPosition next) {
-        holdings.put(next.partition(), Holding.resumed(next));
+        holdings.put(next.partition(), OwnedPartitionState.resumed(next));
         delivered.add(next.partition());
     }
 
@@ -111,7 +113,7 @@ public final class MemberState {
      *     the session timed out
      */
     public boolean deliver(GrantedPosition next, long nowMs) {
-        Optional<Holding> holding = owned(next).filter(_ -> mayProcess(nowMs));
+        Optional<OwnedPartitionState> holding = owned(next).filter(_ -> mayProcess(nowMs));
         if (holding.isPresent()) {
             holding.get().delivered(next.position());
             delivered.add(next.partition());
@@ -132,7 +134,7 @@ public final class MemberState {
         delivered.stream()
                 .map(holdings::get)
                 .filter(Objects::nonNull)
-                .forEach(Holding::processedAll);
+                .forEach(OwnedPartitionState::processedAll);
         delivered.clear();
     }
 
@@ -152,7 +154,8 @@ public final class MemberState {
      * @return false if the member does not hold the partition, or has released it already
      */
     public boolean finishAt(GrantedPosition last) {
-        Optional<Holding> holding = find(last).filter(found -> found.stage() != Stage.RELEASED);
+        Optional<OwnedPartitionState> holding =
+                find(last).filter(found -> found.stage() != Stage.RELEASED);
         holding.ifPresent(found -> found.finishAt(last));
         mayHaveRevoked = true;
         return holding.isPresent();
@@ -188,8 +191,8 @@ public final class MemberState {
     public boolean passGap(GrantedPosition to) {
         boolean moves =
                 owned(to)
-                        .filter(Holding::isFinished)
-                        .flatMap(Holding::processed)
+                        .filter(OwnedPartitionState::isFinished)
+                        .flatMap(OwnedPartitionState::processed)
                         .filter(done -> done.position().offset() < to.position().offset())
                         .isPresent();
         if (moves) {
@@ -208,12 +211,12 @@ public final class MemberState {
 
     /** Returns the partitions that the member may process, each with its next position. */
     public List<GrantedPosition> owned() {
-        return holdings(Stage.OWNED).stream().map(Holding::next).toList();
+        return holdings(Stage.OWNED).stream().map(OwnedPartitionState::next).toList();
     }
 
     /** Returns the revoked partitions that are not released yet, each with its next position. */
     public List<GrantedPosition> revoked() {
-        return holdings(Stage.REVOKED).stream().map(Holding::next).toList();
+        return holdings(Stage.REVOKED).stream().map(OwnedPartitionState::next).toList();
     }
 
     /** Returns the processed positions that are not committed yet. */
@@ -243,9 +246,9 @@ public final class MemberState {
      */
     public List<GrantedPosition> release(long nowMs, Predicate<TopicPartition> may) {
         List<GrantedPosition> released = new ArrayList<>();
-        List<Holding> revoked = mayHaveRevoked ? holdings(Stage.REVOKED) : List.of();
+        List<OwnedPartitionState> revoked = mayHaveRevoked ? holdings(Stage.REVOKED) : List.of();
         mayHaveRevoked = !revoked.isEmpty();
-        for (Holding holding : revoked) {
+        for (OwnedPartitionState holding : revoked) {
             if (holding.isFinished() && may.test(holding.next().partition())) {
                 holding.release(nowMs);
                 released.add(holding.processed().orElseThrow());
@@ -260,14 +263,14 @@ public final class MemberState {
      * {@link #release} returns them for the new stream.
      */
     public List<GrantedPosition> reconnect(long nowMs) {
-        Predicate<Holding> isReleased = holding -> holding.stage() == Stage.RELEASED;
+        Predicate<OwnedPartitionState> isReleased = holding -> holding.stage() == Stage.RELEASED;
         holdings.values()
                 .removeIf(
                         isReleased.and(
                                 holding -> nowMs - holding.releasedMs() >= sessionTimeoutMs));
-        holdings.values().stream().filter(isReleased).forEach(Holding::revoke);
+        holdings.values().stream().filter(isReleased).forEach(OwnedPartitionState::revoke);
         mayHaveRevoked = true;
-        return holdings.values().stream().map(Holding::next).toList();
+        return holdings.values().stream().map(OwnedPartitionState::next).toList();
     }
 
     /**
@@ -285,17 +288,17 @@ public final class MemberState {
         return released;
     }
 
-    private List<Holding> holdings(Stage stage) {
+    private List<OwnedPartitionState> holdings(Stage stage) {
         return holdings.values().stream().filter(holding -> holding.stage() == stage).toList();
     }
 
     /** Returns the partition if the member holds it under the same grant. */
-    private Optional<Holding> find(GrantedPosition position) {
+    private Optional<OwnedPartitionState> find(GrantedPosition position) {
         return Optional.ofNullable(holdings.get(position.partition()))
                 .filter(holding -> holding.grant() == position.grant());
     }
 
-    private Optional<Holding> owned(GrantedPosition position) {
+    private Optional<OwnedPartitionState> owned(GrantedPosition position) {
         return find(position).filter(holding -> holding.stage() == Stage.OWNED);
     }
 }

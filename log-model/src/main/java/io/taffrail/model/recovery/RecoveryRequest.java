@@ -15,14 +15,17 @@ import java.util.stream.Collectors;
  *
  * @param survivors reports on all nodes that take part, ordered by node id
  */
-public record RecoveryRequest(List<Survivor> survivors) {
+public record RecoveryRequest(List<SurvivingNodeReport> survivors) {
     /**
      * Checks that the reports fit together.
      *
      * @throws IllegalArgumentException if they do not, with a message for the operator
      */
     public RecoveryRequest {
-        survivors = survivors.stream().sorted(Comparator.comparingInt(Survivor::nodeId)).toList();
+        survivors =
+                survivors.stream()
+                        .sorted(Comparator.comparingInt(SurvivingNodeReport::nodeId))
+                        .toList();
         for (int i = 1; i < survivors.size(); i++) {
             requireFit(survivors.get(i - 1), survivors.get(i));
         }
@@ -33,7 +36,7 @@ public record RecoveryRequest(List<Survivor> survivors) {
         }
     }
 
-    private static void requireFit(Survivor one, Survivor other) {
+    private static void requireFit(SurvivingNodeReport one, SurvivingNodeReport other) {
         if (one.nodeId() == other.nodeId()) {
             throw new IllegalArgumentException(
                     "there are two reports of node "
@@ -52,7 +55,7 @@ public record RecoveryRequest(List<Survivor> survivors) {
     }
 
     /** Returns the report of a node, or empty if it takes no part. */
-    public Optional<Survivor> node(int nodeId) {
+    public Optional<SurvivingNodeReport> node(int nodeId) {
         return survivors.stream().filter(each -> each.nodeId() == nodeId).findFirst();
     }
 
@@ -60,12 +63,12 @@ public record RecoveryRequest(List<Survivor> survivors) {
      * Returns the controller with the newest log by Raft's order. Of equal ones, the lowest node
      * id.
      */
-    public Survivor newestController() {
+    public SurvivingNodeReport newestController() {
         return survivors.stream()
                 .filter(each -> each.controllerVersion().isPresent())
                 .max(
-                        Comparator.comparing(
-                                        (Survivor each) -> each.controllerVersion().orElseThrow())
+                        Comparator.comparing((SurvivingNodeReport each) ->
+                                        each.controllerVersion().orElseThrow())
                                 .thenComparingInt(each -> -each.nodeId()))
                 .orElseThrow();
     }

@@ -5,7 +5,7 @@ import io.taffrail.model.TopicId;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Change of {@link Backups}. */
+/** Change of {@link BackupMetadata}. */
 public sealed interface BackupChange {
     /**
      * The latest attempt to take a point. Times are those of the active controller.
@@ -22,9 +22,13 @@ public sealed interface BackupChange {
      * @param thinnedFrom lowest number of the points that it has replaced, or else its own. This
      *     change removes those points (B19)
      */
-    record Kept(BackupPoint point, long beganMs, Optional<PointTerms> terms, long thinnedFrom)
+    record Kept(
+            BackupPoint point,
+            long beganMs,
+            Optional<RecoveryPointRetentionTerms> terms,
+            long thinnedFrom)
             implements BackupChange {
-        public Kept(BackupPoint point, long beganMs, Optional<PointTerms> terms) {
+        public Kept(BackupPoint point, long beganMs, Optional<RecoveryPointRetentionTerms> terms) {
             this(point, beganMs, terms, point.number());
         }
     }
@@ -59,6 +63,6 @@ public sealed interface BackupChange {
     }
 
     /** Records that the replicas of a partition must fetch, or empty if none are left (B13). */
-    record Filling(TopicId topicId, int partition, Optional<Unfilled> unfilled)
+    record Filling(TopicId topicId, int partition, Optional<PendingRestoreRange> unfilled)
             implements BackupChange {}
 }

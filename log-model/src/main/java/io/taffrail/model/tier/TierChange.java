@@ -4,7 +4,7 @@ package io.taffrail.model.tier;
 import io.taffrail.model.TopicId;
 import java.util.UUID;
 
-/** Change of {@link Tiers}. */
+/** Change of {@link TieredStorageMetadata}. */
 public sealed interface TierChange {
     /** Change of the store that all brokers must use (S13). */
     record StoreAdopted(UUID storeId) implements TierChange {}

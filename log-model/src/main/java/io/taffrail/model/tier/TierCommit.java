@@ -19,7 +19,7 @@ public record TierCommit(
         long logStartOffset,
         long localStartOffset,
         Optional<ObjectName> previous,
-        Optional<Uploaded> uploaded) {
+        Optional<ManifestPointer> uploaded) {
 
     /** Returns {@code state} with all that this commit asks for. */
     public TierState applyTo(TierState state) {

@@ -13,13 +13,16 @@ import java.util.Optional;
  *     manifest (S16)
  */
 public record TierState(
-        long logStartOffset, long localStartOffset, Optional<Uploaded> uploaded, boolean outdated) {
+        long logStartOffset,
+        long localStartOffset,
+        Optional<ManifestPointer> uploaded,
+        boolean outdated) {
     /** State of a partition whose leader has committed nothing yet. */
     public static final TierState NONE = new TierState(0, 0, Optional.empty(), false);
 
     /** Returns the offset at which the next upload begins. Replicas need no record below it. */
     public long uploadedEndOffset() {
-        return Math.max(logStartOffset, uploaded.map(Uploaded::endOffset).orElse(0L));
+        return Math.max(logStartOffset, uploaded.map(ManifestPointer::endOffset).orElse(0L));
     }
 
     /** Returns whether the committed manifest has records that are not deleted. */
@@ -33,6 +36,6 @@ public record TierState(
     }
 
     public Optional<ObjectName> manifest() {
-        return uploaded.map(Uploaded::manifest);
+        return uploaded.map(ManifestPointer::manifest);
     }
 }

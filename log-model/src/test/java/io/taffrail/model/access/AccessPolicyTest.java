@@ -40,7 +40,7 @@ class AccessPolicyTest {
     })
     void decides(String given, String asked, boolean allowed) {
         AccessRule question = rule(asked);
-        Rights rights =
+        PrincipalRights rights =
                 AccessPolicy.EMPTY
                         .apply(AccessChange.add(rule(given)))
                         .rightsOf(question.principal().text());

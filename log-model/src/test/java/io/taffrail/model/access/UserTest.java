@@ -8,15 +8,16 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 final class UserTest {
-    private static Verifier verifier(Mechanism mechanism, int password, int secret) {
+    private static ScramPasswordVerifier verifier(
+            ScramVariant mechanism, int password, int secret) {
         byte[] key = new byte[mechanism.keyBytes()];
         key[0] = (byte) password;
-        return Verifier.of(mechanism, 4_096, new byte[1], key, key)
+        return ScramPasswordVerifier.of(mechanism, 4_096, new byte[1], key, key)
                 .withSecret(new byte[] {(byte) secret});
     }
 
-    private static final Verifier SHORT = verifier(Mechanism.SCRAM_SHA_256, 1, 1);
-    private static final Verifier LONG = verifier(Mechanism.SCRAM_SHA_512, 1, 1);
+    private static final ScramPasswordVerifier SHORT = verifier(ScramVariant.SCRAM_SHA_256, 1, 1);
+    private static final ScramPasswordVerifier LONG = verifier(ScramVariant.SCRAM_SHA_512, 1, 1);
     private static final User BOTH = new User("a", List.of(SHORT, LONG));
 
     @Test
@@ -33,7 +34,7 @@ final class UserTest {
 
     @Test
     void verifiersThatWereSetTogetherEndTogether() {
-        Verifier next = verifier(Mechanism.SCRAM_SHA_512, 2, 2);
+        ScramPasswordVerifier next = verifier(ScramVariant.SCRAM_SHA_512, 2, 2);
 
         assertThat(BOTH.after(UserChange.set("a", List.of(next))).verifiers())
                 .containsExactly(next);
@@ -42,7 +43,7 @@ final class UserTest {
                                         new UserChange(
                                                 "a",
                                                 List.of(),
-                                                List.of(Mechanism.SCRAM_SHA_256),
+                                                List.of(ScramVariant.SCRAM_SHA_256),
                                                 false))
                                 .verifiers())
                 .isEmpty();

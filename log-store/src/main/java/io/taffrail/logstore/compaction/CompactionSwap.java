@@ -6,7 +6,7 @@ import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.SmallFile;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
-import io.taffrail.logstore.segment.SegmentDraft;
+import io.taffrail.logstore.segment.SegmentIndexBuilder;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,7 +21,8 @@ import java.util.Optional;
  *     one
  * @param draft the new segment
  */
-public record CompactionSwap(SegmentContext context, List<Long> baseOffsets, SegmentDraft draft) {
+public record CompactionSwap(
+        SegmentContext context, List<Long> baseOffsets, SegmentIndexBuilder draft) {
     /** Suffix of a rewritten segment that has not replaced the originals yet. */
     public static final String SUFFIX = ".compacted";
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.compaction;
 
+import io.taffrail.model.batch.CompactionRecordFilter;
 import io.taffrail.model.batch.RecordCursor;
-import io.taffrail.model.batch.RecordFilter;
 import java.nio.ByteBuffer;
 import java.util.BitSet;
 import java.util.HashMap;
@@ -63,7 +63,7 @@ public final class SupersededRecords {
      * Returns a filter that drops the superseded records of the segment at {@code baseOffset}. It
      * must get every record of that segment, in order.
      */
-    public RecordFilter filter(long baseOffset) {
+    public CompactionRecordFilter filter(long baseOffset) {
         Answers answers = answersBySegment.computeIfAbsent(baseOffset, base -> new Answers());
         int[] index = {0};
         return (record, offset) -> !isSuperseded(answers, index[0]++, record, offset);

@@ -37,7 +37,7 @@ public final class NioFileSystem implements FileSystem {
     private static final Queue<ByteBuffer> SPARE_BUFFERS =
             new ArrayBlockingQueue<>(Math.max(8, 2 * Runtime.getRuntime().availableProcessors()));
 
-    private final SharedSyncs syncs = new SharedSyncs();
+    private final SharedDirectorySyncs syncs = new SharedDirectorySyncs();
 
     @Override
     public LogFile open(Path file, OpenMode mode) throws IOException {

@@ -2,8 +2,8 @@
 package io.taffrail.logstore.inspect;
 
 import io.taffrail.logstore.files.FileSystem;
-import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.FsyncedEnd;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
 import io.taffrail.logstore.segment.SegmentContext;
 import io.taffrail.model.TopicPartition;
 import java.io.IOException;
@@ -41,7 +41,7 @@ public record LogFiles(FileSystem files, Path directory, TopicPartition partitio
     public static boolean isLog(FileSystem files, Path directory) throws IOException {
         for (Path file : files.list(directory)) {
             String name = file.getFileName().toString();
-            if (name.equals(Checkpoint.FILE_NAME) || baseOffset(name).isPresent()) {
+            if (name.equals(LogCheckpointFile.FILE_NAME) || baseOffset(name).isPresent()) {
                 return true;
             }
         }
@@ -61,13 +61,13 @@ public record LogFiles(FileSystem files, Path directory, TopicPartition partitio
     }
 
     /** Returns the checkpoint, or empty if it is missing or damaged. */
-    public Optional<Checkpoint> checkpoint() throws IOException {
-        return Checkpoint.readIfIntact(files, directory);
+    public Optional<LogCheckpointFile> checkpoint() throws IOException {
+        return LogCheckpointFile.readIfIntact(files, directory);
     }
 
     /** Returns the first offset that may be read. */
     public long logStartOffset() throws IOException {
-        Optional<Long> claimed = checkpoint().map(Checkpoint::logStartOffset);
+        Optional<Long> claimed = checkpoint().map(LogCheckpointFile::logStartOffset);
         if (claimed.isPresent()) {
             return claimed.get();
         }
@@ -83,7 +83,7 @@ public record LogFiles(FileSystem files, Path directory, TopicPartition partitio
                 checkpoint().map(c -> Math.max(c.recoveryPoint(), c.highWatermark())).orElse(0L);
         FsyncedEnd fsynced = FsyncedEnd.read(files, directory);
         // Only a log with flush=commit uses the journal, and its committed records were durable.
-        boolean commits = checkpoint().filter(Checkpoint::dependsOnJournal).isPresent();
+        boolean commits = checkpoint().filter(LogCheckpointFile::dependsOnJournal).isPresent();
         return Math.max(Math.max(claimed, fsynced.offset()), commits ? fsynced.highWatermark() : 0);
     }
 }

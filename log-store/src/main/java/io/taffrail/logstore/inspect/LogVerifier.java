@@ -14,12 +14,12 @@ import io.taffrail.logstore.inspect.LogStep.Entry;
 import io.taffrail.logstore.inspect.LogStep.Misplaced;
 import io.taffrail.logstore.inspect.LogStep.SegmentBegins;
 import io.taffrail.logstore.producer.ProducerSnapshot;
-import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.FsyncedEnd;
-import io.taffrail.logstore.recovery.FsyncedEndProof;
+import io.taffrail.logstore.recovery.FsyncedEndVerifier;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
+import io.taffrail.logstore.transaction.OpenTransactionPart;
 import io.taffrail.logstore.transaction.TransactionStates;
-import io.taffrail.logstore.transaction.UndecidedShare;
-import io.taffrail.model.batch.Markers;
+import io.taffrail.model.batch.TransactionMarkers;
 import io.taffrail.model.batch.WriterIds;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -41,11 +41,11 @@ public final class LogVerifier {
     private final List<SegmentReport> segments = new ArrayList<>();
     private final TransactionStates transactions = new TransactionStates();
     private long aborted;
-    private Optional<Checkpoint> checkpoint = Optional.empty();
+    private Optional<LogCheckpointFile> checkpoint = Optional.empty();
     private Optional<LeaderEpochs> epochs = Optional.empty();
     private long knownDurableEndOffset;
     private long logStartOffset;
-    private SegmentProof current;
+    private SegmentVerifier current;
     private long expectedOffset;
     private long endOffset;
 
@@ -91,14 +91,14 @@ public final class LogVerifier {
 
     private void readClaims() throws IOException {
         try {
-            checkpoint = Checkpoint.read(log.files(), log.directory());
+            checkpoint = LogCheckpointFile.read(log.files(), log.directory());
             if (checkpoint.isEmpty()) {
-                damage(Checkpoint.FILE_NAME, "it is missing");
+                damage(LogCheckpointFile.FILE_NAME, "it is missing");
             }
         } catch (DamagedFileException e) {
-            damage(Checkpoint.FILE_NAME, e.getMessage());
+            damage(LogCheckpointFile.FILE_NAME, e.getMessage());
         }
-        for (int slot : FsyncedEndProof.damagedSlots(log.files(), log.directory())) {
+        for (int slot : FsyncedEndVerifier.damagedSlots(log.files(), log.directory())) {
             damage(FsyncedEnd.FILE_NAME, "the checksum of slot " + slot + " does not match");
         }
         logStartOffset = log.logStartOffset();
@@ -106,7 +106,7 @@ public final class LogVerifier {
     }
 
     private long recoveryPoint() {
-        return checkpoint.map(Checkpoint::recoveryPoint).orElse(0L);
+        return checkpoint.map(LogCheckpointFile::recoveryPoint).orElse(0L);
     }
 
     private void judgeClaims() {
@@ -114,7 +114,7 @@ public final class LogVerifier {
                 segments.stream().mapToLong(s -> s.segment().baseOffset()).findFirst().orElse(0);
         if (firstOffset > logStartOffset) {
             damage(
-                    Checkpoint.FILE_NAME,
+                    LogCheckpointFile.FILE_NAME,
                     "the log starts at %d, but the first segment at %d"
                             .formatted(logStartOffset, firstOffset));
         }
@@ -130,21 +130,21 @@ public final class LogVerifier {
         }
     }
 
-    private void judgeCheckpoint(Checkpoint claims) {
+    private void judgeCheckpoint(LogCheckpointFile claims) {
         if (!claims.partition().equals(log.partition())) {
             damage(
-                    Checkpoint.FILE_NAME,
+                    LogCheckpointFile.FILE_NAME,
                     "it belongs to the log of " + claims.partition().directoryName());
         }
         if (claims.logStartOffset() > endOffset) {
             damage(
-                    Checkpoint.FILE_NAME,
+                    LogCheckpointFile.FILE_NAME,
                     "the log starts at %d, above its end %d"
                             .formatted(claims.logStartOffset(), endOffset));
         }
         if (claims.compactedEndOffset() > endOffset) {
             damage(
-                    Checkpoint.FILE_NAME,
+                    LogCheckpointFile.FILE_NAME,
                     "it says that the log was compacted up to %d, but the log ends at %d"
                             .formatted(claims.compactedEndOffset(), endOffset));
         }
@@ -164,7 +164,7 @@ public final class LogVerifier {
     private void take(LogStep step) throws IOException {
         if (step instanceof SegmentBegins begins) {
             endSegment(false);
-            current = new SegmentProof(log, begins.segment(), epochs, recoveryPoint());
+            current = new SegmentVerifier(log, begins.segment(), epochs, recoveryPoint());
             expectedOffset = begins.segment().baseOffset();
             endOffset = Math.max(endOffset, expectedOffset);
         } else if (step instanceof Entry entry) {
@@ -197,7 +197,7 @@ public final class LogVerifier {
     }
 
     private void noteGap(Entry entry) {
-        long compactedEnd = checkpoint.map(Checkpoint::compactedEndOffset).orElse(0L);
+        long compactedEnd = checkpoint.map(LogCheckpointFile::compactedEndOffset).orElse(0L);
         if (entry.baseOffset() > Math.max(expectedOffset, compactedEnd)) {
             note(
                     entry.segment().name(),
@@ -231,7 +231,7 @@ public final class LogVerifier {
     }
 
     private void countTransaction(Entry entry) {
-        if (Markers.isOfTransaction(entry.buffer(), entry.at())) {
+        if (TransactionMarkers.isOfTransaction(entry.buffer(), entry.at())) {
             transactions.stored(entry.buffer(), entry.at());
             aborted += transactions.aborted().size();
             transactions.forgetAbortedBelow(Long.MAX_VALUE);
@@ -239,7 +239,7 @@ public final class LogVerifier {
     }
 
     private void noteTransactions() {
-        for (UndecidedShare open : transactions.open()) {
+        for (OpenTransactionPart open : transactions.open()) {
             note(
                     directoryName(),
                     "transaction %d of writer %s is open, so readers wait at offset %d"
@@ -291,9 +291,9 @@ public final class LogVerifier {
     }
 
     private void noteOtherFiles() throws IOException {
-        if (checkpoint.filter(Checkpoint::dependsOnJournal).isPresent()) {
+        if (checkpoint.filter(LogCheckpointFile::dependsOnJournal).isPresent()) {
             note(
-                    Checkpoint.FILE_NAME,
+                    LogCheckpointFile.FILE_NAME,
                     "its node is running or did not stop cleanly. After a power failure, the last"
                             + " records may only be in the node's journal until it starts again");
         }

@@ -3,8 +3,8 @@ package io.taffrail.logstore.inspect;
 
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.journal.JournalReplay;
-import io.taffrail.logstore.recovery.Checkpoint;
-import io.taffrail.logstore.recovery.Suspicion;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
+import io.taffrail.logstore.recovery.LossSuspicion;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -21,7 +21,7 @@ public record ReplayedLog(LogFiles files, Optional<String> doubt) {
     /** Reads the journal in {@code dataDirectory}, if the log may have records there. */
     public static ReplayedLog of(LogFiles log, Path dataDirectory) throws IOException {
         ReplayedLog replayed = new ReplayedLog(log, Optional.empty());
-        if (log.checkpoint().map(Checkpoint::dependsOnJournal).orElse(true)) {
+        if (log.checkpoint().map(LogCheckpointFile::dependsOnJournal).orElse(true)) {
             replayed = replay(log, dataDirectory);
             // A journal that is being written can look damaged, but not twice in the same place.
             // The segments of a running node have all records.
@@ -33,7 +33,8 @@ public record ReplayedLog(LogFiles files, Optional<String> doubt) {
         return replayed.doubt.isEmpty()
                 ? new ReplayedLog(
                         replayed.files,
-                        Suspicion.lossIn(log.files(), log.directory()).map(Suspicion::meaning))
+                        LossSuspicion.lossIn(log.files(), log.directory())
+                                .map(LossSuspicion::meaning))
                 : replayed;
     }
 

@@ -6,9 +6,9 @@ import static io.taffrail.model.Invariants.check;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.IoTimer;
 import io.taffrail.logstore.files.ResourceExhaustedException;
-import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.JournalState;
-import io.taffrail.logstore.recovery.Suspicion;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
+import io.taffrail.logstore.recovery.LossSuspicion;
 import io.taffrail.model.Clock;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -36,7 +36,7 @@ public final class Journal {
     private static final int MAX_WAITING_BYTES = 8 << 20;
 
     /** Log that has records in the journal. */
-    public interface Holder {
+    public interface JournaledLog {
         /**
          * Starts to force the log. The future completes when the log no longer needs the records
          * that it has added so far. Does not block.
@@ -89,8 +89,9 @@ public final class Journal {
 
     private State state = State.NEW;
     private JournalStart start;
-    private RoundRecords waiting = new RoundRecords();
-    private RoundRecords writing = new RoundRecords(); // belongs to the round while one runs
+    private JournalWriteBuffer waiting = new JournalWriteBuffer();
+    private JournalWriteBuffer writing =
+            new JournalWriteBuffer(); // belongs to the round while one runs
     private long next; // first block of the next round
     private long durableEnd; // block after the last round that was forced
     private long forcedBytes;
@@ -151,7 +152,9 @@ public final class Journal {
             return;
         }
         notReplayed = Optional.empty();
-        int blocks = Math.toIntExact(Math.max(1, maxBytes / Block.PAGE_BYTES) * Block.PER_PAGE);
+        int blocks =
+                Math.toIntExact(
+                        Math.max(1, maxBytes / JournalBlock.PAGE_BYTES) * JournalBlock.PER_PAGE);
         JournalStart old =
                 JournalStart.read(files, directory).orElse(new JournalStart(0, blocks, 0));
         synchronized (startLock) {
@@ -236,9 +239,9 @@ public final class Journal {
     public JournalState beforeOpening(Path log) throws IOException {
         if (isStarted()
                 && notReplayed.isPresent()
-                && Checkpoint.readIfIntact(files, log).isEmpty()
+                && LogCheckpointFile.readIfIntact(files, log).isEmpty()
                 && JournalReplay.wasUsed(files, log)) {
-            Suspicion.JOURNAL_LOST.mark(files, log);
+            LossSuspicion.JOURNAL_LOST.mark(files, log);
         }
         boolean inherits = keys.opening(log);
         return new JournalState(
@@ -272,8 +275,8 @@ public final class Journal {
                     ? new JournalStatus(shown, 0, 0)
                     : new JournalStatus(
                             shown,
-                            (durableEnd - start.first()) * Block.BYTES,
-                            (long) start.blocks() * Block.BYTES);
+                            (durableEnd - start.first()) * JournalBlock.BYTES,
+                            (long) start.blocks() * JournalBlock.BYTES);
         }
     }
 
@@ -309,7 +312,7 @@ public final class Journal {
     /** Checks the places in the ring. The caller holds {@link #lock}. */
     private void checkBlocks() {
         long first = start.first();
-        long end = next + Block.countFor(waiting.bytes());
+        long end = next + JournalBlock.countFor(waiting.bytes());
         check(first <= durableEnd, "first block %d > durable end %d", first, durableEnd);
         check(durableEnd <= next, "durable end %d > next block %d", durableEnd, next);
         check(end <= start.limit(), "blocks up to %d would overwrite block %d", end, first);
@@ -332,10 +335,10 @@ public final class Journal {
     // Rounds
 
     /** Copies a record to the next round. Returns false if the journal does not take it. */
-    public boolean add(Holder holder, Request request, JournalRecord.Draft record) {
+    public boolean add(JournaledLog holder, Request request, JournalRecord.UnwrittenRecord record) {
         synchronized (lock) {
             int bytes = waiting.bytes() + record.bytes();
-            full = state == State.RUNNING && next + Block.countFor(bytes) > start.limit();
+            full = state == State.RUNNING && next + JournalBlock.countFor(bytes) > start.limit();
             if (state == State.RUNNING && bytes <= MAX_WAITING_BYTES && !full) {
                 waiting.add(request, record);
                 checkpoints.added(holder);
@@ -370,7 +373,7 @@ public final class Journal {
     }
 
     private void runRound() {
-        RoundRecords round;
+        JournalWriteBuffer round;
         JournalStart ring;
         long first;
         long end;
@@ -380,7 +383,7 @@ public final class Journal {
             writing = round;
             ring = start;
             first = next;
-            end = first + Block.countFor(round.bytes());
+            end = first + JournalBlock.countFor(round.bytes());
             next = end;
         }
         long reached = ring.bytesFor(first, end);
@@ -435,7 +438,7 @@ public final class Journal {
         }
     }
 
-    private boolean write(JournalStart ring, long first, long fileBytes, RoundRecords round) {
+    private boolean write(JournalStart ring, long first, long fileBytes, JournalWriteBuffer round) {
         synchronized (fileLock) {
             if (!isRunning()) {
                 return false; // a replay ends at the blocks of a round that failed
@@ -559,7 +562,7 @@ public final class Journal {
     public void close() throws IOException {
         synchronized (startLock) {
             boolean usable;
-            List<Holder> remaining;
+            List<JournaledLog> remaining;
             JournalStart last;
             synchronized (lock) {
                 usable = state != State.NEW && state != State.KEPT && state != State.CLOSED;
@@ -577,7 +580,7 @@ public final class Journal {
         }
     }
 
-    private static boolean isForced(Holder holder) {
+    private static boolean isForced(JournaledLog holder) {
         CompletableFuture<Void> forced = holder.force();
         return forced.isDone() && !forced.isCompletedExceptionally();
     }

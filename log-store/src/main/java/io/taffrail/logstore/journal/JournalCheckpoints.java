@@ -3,7 +3,7 @@ package io.taffrail.logstore.journal;
 
 import static io.taffrail.model.Invariants.check;
 
-import io.taffrail.logstore.journal.Journal.Holder;
+import io.taffrail.logstore.journal.Journal.JournaledLog;
 import io.taffrail.logstore.journal.Journal.State;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -17,17 +17,17 @@ import java.util.stream.Stream;
  */
 final class JournalCheckpoints {
     // Least distance between two logs that are forced early, so that this adds few fsyncs.
-    private static final int EARLY_FORCE_BLOCKS = (512 << 10) / Block.BYTES;
+    private static final int EARLY_FORCE_BLOCKS = (512 << 10) / JournalBlock.BYTES;
     private static final int EARLY_FORCE_ROUNDS = 8;
 
-    private static final HolderForcing NO_FORCING = new HolderForcing(List.of());
+    private static final JournaledLogFlusher NO_FORCING = new JournaledLogFlusher(List.of());
 
     private final Journal journal;
     private final Object lock;
     private final Executor executor;
 
-    private final Set<Holder> holders = new LinkedHashSet<>();
-    private HolderForcing forcing = NO_FORCING; // of the checkpoint that runs
+    private final Set<JournaledLog> holders = new LinkedHashSet<>();
+    private JournaledLogFlusher forcing = NO_FORCING; // of the checkpoint that runs
     private long blocksSinceEarlyForce;
     private long roundsSinceEarlyForce;
     private long endAtLastErase = Long.MAX_VALUE; // none: the journal was empty then
@@ -41,7 +41,7 @@ final class JournalCheckpoints {
 
     // The caller holds the journal's lock
 
-    void added(Holder holder) {
+    void added(JournaledLog holder) {
         holders.add(holder);
     }
 
@@ -59,7 +59,7 @@ final class JournalCheckpoints {
         return !holders.isEmpty();
     }
 
-    List<Holder> allHolders() {
+    List<JournaledLog> allHolders() {
         return Stream.concat(forcing.holders().stream(), holders.stream()).toList();
     }
 
@@ -82,7 +82,7 @@ final class JournalCheckpoints {
      * kernel writes such pages back in one burst, and rounds wait behind it.
      */
     private void forceOneEarly() {
-        Holder oldest;
+        JournaledLog oldest;
         synchronized (lock) {
             if (blocksSinceEarlyForce < EARLY_FORCE_BLOCKS
                     || roundsSinceEarlyForce < EARLY_FORCE_ROUNDS
@@ -135,12 +135,12 @@ final class JournalCheckpoints {
     }
 
     private void checkpoint() {
-        HolderForcing begun;
+        JournaledLogFlusher begun;
         JournalStart moved;
         boolean stopped;
         synchronized (lock) {
             Journal.Progress now = journal.progress();
-            begun = new HolderForcing(List.copyOf(holders));
+            begun = new JournaledLogFlusher(List.copyOf(holders));
             forcing = begun;
             holders.clear();
             moved = new JournalStart(now.durableEnd(), now.start().blocks(), now.forcedBytes());
@@ -159,7 +159,7 @@ final class JournalCheckpoints {
      * three quarters are used, or at once if the journal has stopped. The caller holds no lock.
      */
     private void paceCheckpoint() {
-        HolderForcing paced;
+        JournaledLogFlusher paced;
         double share;
         synchronized (lock) {
             Journal.Progress now = journal.progress();

@@ -64,14 +64,14 @@ final class JournalFile implements Closeable {
     private void writeEmptyPage() throws IOException {
         grownBytes = 0;
         writtenBytes = 0;
-        begin(new JournalStart(0, Block.PER_PAGE, 0), 0);
+        begin(new JournalStart(0, JournalBlock.PER_PAGE, 0), 0);
         seal();
         finish();
     }
 
     /** Frees all but the first page, and erases the records in that. Durable when it returns. */
     void shrink() throws IOException {
-        file.truncate(Block.PAGE_BYTES);
+        file.truncate(JournalBlock.PAGE_BYTES);
         writeEmptyPage();
     }
 
@@ -79,8 +79,9 @@ final class JournalFile implements Closeable {
     void growTo(long bytes) throws IOException {
         if (file.size() < bytes) {
             file.write(
-                    bytes - Block.PAGE_BYTES,
-                    buffer.slice(0, Block.PAGE_BYTES).put(0, new byte[Block.PAGE_BYTES]));
+                    bytes - JournalBlock.PAGE_BYTES,
+                    buffer.slice(0, JournalBlock.PAGE_BYTES)
+                            .put(0, new byte[JournalBlock.PAGE_BYTES]));
         }
         grownBytes = bytes;
     }
@@ -108,20 +109,20 @@ final class JournalFile implements Closeable {
 
     private void put(ByteBuffer bytes) throws IOException {
         for (int from = 0; from < bytes.position(); ) {
-            int count = Math.min(bytes.position() - from, Block.PAYLOAD_BYTES - filled);
-            buffer.put(at + Block.HEADER_BYTES + filled, bytes, from, count);
+            int count = Math.min(bytes.position() - from, JournalBlock.PAYLOAD_BYTES - filled);
+            buffer.put(at + JournalBlock.HEADER_BYTES + filled, bytes, from, count);
             from += count;
             filled += count;
-            if (filled == Block.PAYLOAD_BYTES) {
+            if (filled == JournalBlock.PAYLOAD_BYTES) {
                 seal();
             }
         }
     }
 
     private void seal() throws IOException {
-        Block.seal(buffer, at, number, (int) (number - roundStart), filled);
+        JournalBlock.seal(buffer, at, number, (int) (number - roundStart), filled);
         number++;
-        at += Block.BYTES;
+        at += JournalBlock.BYTES;
         filled = 0;
         if (at == BUFFER_BYTES || ring.positionOf(number) == 0) {
             drain();
@@ -129,7 +130,7 @@ final class JournalFile implements Closeable {
     }
 
     private void finish() throws IOException {
-        while (filled > 0 || number % Block.PER_PAGE != 0) {
+        while (filled > 0 || number % JournalBlock.PER_PAGE != 0) {
             seal();
         }
         drain();
@@ -138,7 +139,7 @@ final class JournalFile implements Closeable {
 
     private void drain() throws IOException {
         if (at > 0) {
-            long position = ring.positionOf(number - at / Block.BYTES);
+            long position = ring.positionOf(number - at / JournalBlock.BYTES);
             int zeros = zerosAfter(position + at);
             file.write(position, buffer.put(at, ZEROS, 0, zeros).slice(0, at + zeros));
             writtenBytes = Math.max(writtenBytes, position + at + zeros);

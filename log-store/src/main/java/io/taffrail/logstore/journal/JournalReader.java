@@ -39,19 +39,19 @@ final class JournalReader {
      * Returns a reader of the lap that ends with the newest block, for a journal without its start.
      */
     static JournalReader withoutStart(LogFile file) throws IOException {
-        int blocks = Math.toIntExact(file.size() / Block.BYTES);
+        int blocks = Math.toIntExact(file.size() / JournalBlock.BYTES);
         JournalReader places = new JournalReader(file, new JournalStart(0, blocks, 0));
         long newest = -1;
         long origin = 0;
         boolean used = false;
         for (int place = 0; place < blocks; place++) {
             int at = places.load(place);
-            if (Block.isIntact(places.chunk, at)) {
+            if (JournalBlock.isIntact(places.chunk, at)) {
                 // The first page alone may be left from an earlier process, which used the same
                 // keys.
-                used |= place >= Block.PER_PAGE;
-                if (Block.number(places.chunk, at) > newest) {
-                    newest = Block.number(places.chunk, at);
+                used |= place >= JournalBlock.PER_PAGE;
+                if (JournalBlock.number(places.chunk, at) > newest) {
+                    newest = JournalBlock.number(places.chunk, at);
                     origin = newest - place - blocks;
                 }
             }
@@ -92,10 +92,10 @@ final class JournalReader {
      */
     private boolean skipRest(ByteBuffer entries) throws IOException {
         while (!fill(entries)) {
-            if (entries.remaining() < Block.PAYLOAD_BYTES || next == start.limit()) {
+            if (entries.remaining() < JournalBlock.PAYLOAD_BYTES || next == start.limit()) {
                 return false;
             }
-            entries.position(entries.position() + Block.PAYLOAD_BYTES);
+            entries.position(entries.position() + JournalBlock.PAYLOAD_BYTES);
             next++;
         }
         return true;
@@ -106,7 +106,7 @@ final class JournalReader {
      */
     private void skipToRound() throws IOException {
         while (next < start.limit()
-                && !(isWritten(next) && Block.roundStart(chunk, load(next)) == next)) {
+                && !(isWritten(next) && JournalBlock.roundStart(chunk, load(next)) == next)) {
             next++;
         }
     }
@@ -117,7 +117,7 @@ final class JournalReader {
                 if (next == start.limit() || !isWritten(next)) {
                     return false;
                 }
-                payload = Block.payload(chunk, load(next++));
+                payload = JournalBlock.payload(chunk, load(next++));
             }
             int count = Math.min(payload.remaining(), target.remaining());
             target.put(payload.slice(payload.position(), count));
@@ -150,7 +150,7 @@ final class JournalReader {
         }
         for (long later = next + 1; later < start.limit(); later++) {
             // A round begins only after the one before it was forced.
-            if (isWritten(later) && Block.roundStart(chunk, load(later)) > next) {
+            if (isWritten(later) && JournalBlock.roundStart(chunk, load(later)) > next) {
                 return Optional.of("the block at byte " + positionOf(next) + " is lost");
             }
         }
@@ -162,14 +162,17 @@ final class JournalReader {
      * record: it only fills its round, or a later block of its round was never written.
      */
     private boolean isTornWithoutLoss(int missingBytes) throws IOException {
-        if (Block.isIntact(chunk, load(next))) {
+        if (JournalBlock.isIntact(chunk, load(next))) {
             return false;
         }
-        if (next % Block.PER_PAGE != 0 && payload.capacity() < Block.PAYLOAD_BYTES) {
+        if (next % JournalBlock.PER_PAGE != 0 && payload.capacity() < JournalBlock.PAYLOAD_BYTES) {
             return true;
         }
-        long lastNeeded = next + Math.max(0, missingBytes - 1) / Block.PAYLOAD_BYTES;
-        long end = Math.min(start.limit(), (lastNeeded / Block.PER_PAGE + 1) * Block.PER_PAGE);
+        long lastNeeded = next + Math.max(0, missingBytes - 1) / JournalBlock.PAYLOAD_BYTES;
+        long end =
+                Math.min(
+                        start.limit(),
+                        (lastNeeded / JournalBlock.PER_PAGE + 1) * JournalBlock.PER_PAGE);
         for (long later = next + 1; later < end; later++) {
             if (isUnwritten(later)) {
                 return true;
@@ -183,7 +186,7 @@ final class JournalReader {
             return false;
         }
         int at = load(number);
-        return Block.number(chunk, at) == number && Block.isIntact(chunk, at);
+        return JournalBlock.number(chunk, at) == number && JournalBlock.isIntact(chunk, at);
     }
 
     /** Returns whether the place of a block still holds what it held before this lap. */
@@ -192,9 +195,9 @@ final class JournalReader {
             return true;
         }
         int at = load(number);
-        return Block.isIntact(chunk, at)
-                ? Block.number(chunk, at) < number
-                : Block.isZeros(chunk, at) && positionOf(number) >= start.forcedBytes();
+        return JournalBlock.isIntact(chunk, at)
+                ? JournalBlock.number(chunk, at) < number
+                : JournalBlock.isZeros(chunk, at) && positionOf(number) >= start.forcedBytes();
     }
 
     private long positionOf(long number) {
@@ -202,13 +205,14 @@ final class JournalReader {
     }
 
     private boolean exists(long number) {
-        return positionOf(number) + Block.BYTES <= fileBytes;
+        return positionOf(number) + JournalBlock.BYTES <= fileBytes;
     }
 
     /** Reads the place of a block if necessary, and returns its index in the chunk. */
     private int load(long number) throws IOException {
         long position = positionOf(number);
-        if (position < chunkPosition || position + Block.BYTES > chunkPosition + chunk.limit()) {
+        if (position < chunkPosition
+                || position + JournalBlock.BYTES > chunkPosition + chunk.limit()) {
             chunkPosition = position;
             file.read(position, chunk.clear());
             chunk.flip();

@@ -46,7 +46,7 @@ public record JournalRecord(
      *
      * @param entries pieces of the entries, which the journal copies without changing them
      */
-    public record Draft(
+    public record UnwrittenRecord(
             Log log,
             long segmentBaseOffset,
             long position,

@@ -4,9 +4,9 @@ package io.taffrail.logstore.journal;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
-import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.FsyncedEnd;
-import io.taffrail.logstore.recovery.Suspicion;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
+import io.taffrail.logstore.recovery.LossSuspicion;
 import io.taffrail.model.TopicPartition;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Replay of a journal into the segments of its logs, before any of them is opened. It does not
  * change the journal, so it may be interrupted and repeated. Logs that may lack acknowledged
- * records afterwards get a {@link Suspicion}. Not thread-safe.
+ * records afterwards get a {@link LossSuspicion}. Not thread-safe.
  */
 public final class JournalReplay {
     private static final Logger LOG = LoggerFactory.getLogger(JournalReplay.class);
@@ -69,7 +69,7 @@ public final class JournalReplay {
         JournalReplay replay = new JournalReplay(files, directory, logs);
         try {
             Optional<String> damage = replay.write();
-            new ParallelForcing(replay.logs.values()).run(executor);
+            new ReplayedLogFlusher(replay.logs.values()).run(executor);
             return replay.finish(damage);
         } finally {
             replay.closeLogs();
@@ -163,7 +163,7 @@ public final class JournalReplay {
             if (!files.isDirectory(log)) {
                 continue;
             }
-            Optional<Checkpoint> checkpoint = Checkpoint.readIfIntact(files, log);
+            Optional<LogCheckpointFile> checkpoint = LogCheckpointFile.readIfIntact(files, log);
             if (checkpoint.isEmpty()) {
                 if (wasUsed(files, log)) {
                     withoutCheckpoint.add(log);
@@ -211,7 +211,7 @@ public final class JournalReplay {
 
     private void markLoss(List<Path> suspects) throws IOException {
         for (Path log : suspects) {
-            Suspicion.JOURNAL_LOST.mark(files, log);
+            LossSuspicion.JOURNAL_LOST.mark(files, log);
         }
     }
 }

@@ -33,7 +33,7 @@ record JournalStart(long first, int blocks, long forcedBytes, long fileBytes) {
     /** Returns the size of the file that the blocks from {@code from} to {@code end} need. */
     long bytesFor(long from, long end) {
         boolean wraps = positionOf(end) <= positionOf(from);
-        return wraps ? (long) blocks * Block.BYTES : positionOf(end);
+        return wraps ? (long) blocks * JournalBlock.BYTES : positionOf(end);
     }
 
     /** Returns the size that the file must get if {@code neededBytes} of it are used. */
@@ -41,12 +41,12 @@ record JournalStart(long first, int blocks, long forcedBytes, long fileBytes) {
         long growth = Math.max(LEAST_GROWTH_BYTES, Math.min(MOST_GROWTH_BYTES, neededBytes));
         return neededBytes <= fileBytes
                 ? fileBytes
-                : Math.min((long) blocks * Block.BYTES, neededBytes + growth);
+                : Math.min((long) blocks * JournalBlock.BYTES, neededBytes + growth);
     }
 
     /** Returns the position of a block in the journal's file. */
     long positionOf(long number) {
-        return number % blocks * Block.BYTES;
+        return number % blocks * JournalBlock.BYTES;
     }
 
     /** Returns the number of the first block that would overwrite a needed one. */
@@ -56,7 +56,8 @@ record JournalStart(long first, int blocks, long forcedBytes, long fileBytes) {
 
     /** Returns the start of an empty journal, whose numbers are above those of all old blocks. */
     JournalStart emptied(int newBlocks) {
-        return new JournalStart((limit() / newBlocks + 1) * newBlocks, newBlocks, Block.PAGE_BYTES);
+        return new JournalStart(
+                (limit() / newBlocks + 1) * newBlocks, newBlocks, JournalBlock.PAGE_BYTES);
     }
 
     /** Replaces the file in a data directory. Durable when it returns. */

@@ -4,8 +4,8 @@ package io.taffrail.logstore.journal;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
-import io.taffrail.logstore.recovery.Checkpoint;
 import io.taffrail.logstore.recovery.FsyncedEnd;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
 import io.taffrail.logstore.segment.EntryScanner;
 import io.taffrail.logstore.segment.EntryScanner.Depth;
 import io.taffrail.logstore.segment.SegmentContext;
@@ -34,7 +34,7 @@ final class LogReplay implements Closeable {
     private boolean hasHole;
     private long endOffset;
 
-    LogReplay(FileSystem files, Path directory, Checkpoint checkpoint) {
+    LogReplay(FileSystem files, Path directory, LogCheckpointFile checkpoint) {
         this.files = files;
         this.directory = directory;
         this.partition = checkpoint.partition();

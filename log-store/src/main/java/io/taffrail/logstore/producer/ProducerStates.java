@@ -5,8 +5,8 @@ import io.taffrail.logstore.transaction.AbortBlock;
 import io.taffrail.logstore.transaction.TransactionStates;
 import io.taffrail.model.LogError;
 import io.taffrail.model.TopicId;
-import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.batch.TransactionMarkers;
 import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.Collections;
@@ -138,11 +138,11 @@ public final class ProducerStates {
         if (producerId == 0) {
             return;
         }
-        if (Markers.isOfTransaction(entry, at)) {
+        if (TransactionMarkers.isOfTransaction(entry, at)) {
             int open = transactions.openCount();
             transactions.stored(entry, at);
             countTransactions();
-            if (Markers.isMarker(entry, at)) {
+            if (TransactionMarkers.isMarker(entry, at)) {
                 if (transactions.openCount() < open
                         && RecordBatchLayout.baseSequence(entry, at) == 0) {
                     noteAbort(producerId, RecordBatchLayout.producerEpoch(entry, at));
@@ -167,7 +167,7 @@ public final class ProducerStates {
     synchronized void noteAbort(long writerId, int number) {
         ProducerState state = byId.get(writerId);
         // A staged writer continues its sequences after an abort (K7).
-        if (state != null && state.epoch() == number && number != Markers.STAGED) {
+        if (state != null && state.epoch() == number && number != TransactionMarkers.STAGED) {
             abortedWriters.add(writerId);
             if (abortedWriters.size() > limit.maxAbortedWriters()) {
                 forgetAbortedWriter();

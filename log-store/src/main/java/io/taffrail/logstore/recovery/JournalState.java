@@ -8,7 +8,7 @@ import java.util.function.LongPredicate;
  * State of the journal, as the recovery of one log needs it (P25).
  *
  * @param ofNode whether the log belongs to a node. A controller must then learn of a truncated
- *     tail, so that leaves a {@link Suspicion}
+ *     tail, so that leaves a {@link LossSuspicion}
  * @param notReplayed reason why the journal has not been replayed; empty if it has
  * @param keepKey reserves the key in the log's checkpoint for further use, or returns false
  */

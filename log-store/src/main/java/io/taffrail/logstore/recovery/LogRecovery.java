@@ -14,9 +14,9 @@ import io.taffrail.logstore.producer.ProducerStates;
 import io.taffrail.logstore.recovery.DamagedRange.Kind;
 import io.taffrail.logstore.recovery.RecoveryReport.Outcome;
 import io.taffrail.logstore.recovery.SegmentScan.BadTail;
+import io.taffrail.logstore.segment.BackgroundDiskBudget;
 import io.taffrail.logstore.segment.EntryScanner.Depth;
 import io.taffrail.logstore.segment.FileRange;
-import io.taffrail.logstore.segment.Room;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
 import io.taffrail.logstore.segment.SegmentSummary;
@@ -60,14 +60,14 @@ public final class LogRecovery {
     private final JournalState journal;
     private final List<String> notes = new ArrayList<>();
     private final List<DamagedRange> damage = new ArrayList<>();
-    private final Set<Suspicion> suspicions = EnumSet.noneOf(Suspicion.class);
+    private final Set<LossSuspicion> suspicions = EnumSet.noneOf(LossSuspicion.class);
     private final List<Segment> segments = new ArrayList<>();
     private final Set<Segment> scanned = new HashSet<>();
     private final Set<Segment> verified = new HashSet<>(); // scanned, and without damage
     private final LeaderEpochs scannedEpochs;
 
     private List<Path> names; // in the directory, before any segment was opened
-    private Checkpoint checkpoint;
+    private LogCheckpointFile checkpoint;
     private boolean hasCheckpoint;
     private FsyncedEnd fsyncedEnd;
     private long knownEndOffset;
@@ -152,9 +152,9 @@ public final class LogRecovery {
     }
 
     private void readClaims(OptionalLong cleanEndOffset) throws IOException {
-        Optional<Checkpoint> read = Optional.empty();
+        Optional<LogCheckpointFile> read = Optional.empty();
         try {
-            read = Checkpoint.read(files(), context.directory());
+            read = LogCheckpointFile.read(files(), context.directory());
         } catch (DamagedFileException e) {
             notes.add(e.getMessage());
         }
@@ -164,7 +164,9 @@ public final class LogRecovery {
             if (!segmentBases().isEmpty()) {
                 notes.add("found no usable checkpoint, so every byte was verified");
             }
-            read = Optional.of(new Checkpoint(context.partition(), start, start, start, 0, 0));
+            read =
+                    Optional.of(
+                            new LogCheckpointFile(context.partition(), start, start, start, 0, 0));
         }
         checkpoint = read.get();
         fsyncedEnd = FsyncedEnd.read(files(), context.directory());
@@ -182,14 +184,14 @@ public final class LogRecovery {
                             + " was not closed, so its last records may only be in the journal, and "
                             + notReplayed.get());
         }
-        for (Suspicion each : Suspicion.values()) {
+        for (LossSuspicion each : LossSuspicion.values()) {
             if (each.isAmong(names)) {
                 note(each);
             }
         }
     }
 
-    private void note(Suspicion suspicion) {
+    private void note(LossSuspicion suspicion) {
         suspicions.add(suspicion);
         notes.add(suspicion.meaning());
     }
@@ -368,14 +370,14 @@ public final class LogRecovery {
     /** Called before a truncation, because the next recovery finds no trace of it. */
     private void suspect() throws IOException {
         if (journal.ofNode() && flush == FlushPolicy.COMMIT && !cutMayHaveBeenAcknowledged) {
-            Suspicion.TAIL_TRUNCATED.mark(files(), context.directory());
+            LossSuspicion.TAIL_TRUNCATED.mark(files(), context.directory());
         }
         cutMayHaveBeenAcknowledged = true;
     }
 
     private void keep(SegmentScan scan, BadTail tail) throws IOException {
         Path copy = context.directory().resolve("torn-tail");
-        Room room = tail.bytes() <= SMALL_TAIL_BYTES ? bytes -> {} : context.room();
+        BackgroundDiskBudget room = tail.bytes() <= SMALL_TAIL_BYTES ? bytes -> {} : context.room();
         try {
             new FileRange(files(), scan.path(), tail.position(), tail.position() + tail.bytes())
                     .saveAs(copy, room);
@@ -404,7 +406,10 @@ public final class LogRecovery {
         }
         // An interrupted creation leaves only an empty segment.
         return endOffset > 0
-                || Stream.of(Checkpoint.FILE_NAME, FsyncedEnd.FILE_NAME, LeaderEpochs.FILE_NAME)
+                || Stream.of(
+                                LogCheckpointFile.FILE_NAME,
+                                FsyncedEnd.FILE_NAME,
+                                LeaderEpochs.FILE_NAME)
                         .map(context.directory()::resolve)
                         .anyMatch(names::contains);
     }
@@ -416,9 +421,9 @@ public final class LogRecovery {
     private void checkCommittedEnd(boolean isUnknown) throws IOException {
         if (damage.isEmpty() && (isUnknown || endOffset < committedEndOffset())) {
             if (journal.ofNode()) {
-                Suspicion.END_LOST.mark(files(), context.directory());
+                LossSuspicion.END_LOST.mark(files(), context.directory());
             }
-            note(Suspicion.END_LOST);
+            note(LossSuspicion.END_LOST);
         }
     }
 
@@ -473,7 +478,7 @@ public final class LogRecovery {
                         .orElseGet(() -> LeaderEpochs.none(files(), context.directory()));
 
         epochs.truncateFromEnd(trustedEndOffset);
-        if (!EpochProof.holds(epochs, trustedSegments())) {
+        if (!LeaderEpochVerifier.holds(epochs, trustedSegments())) {
             epochs.truncateFromEnd(0);
             scanEpochs(epochs);
             // Moving the log start does not write the file, so an emptied log has old epochs there.
@@ -588,15 +593,15 @@ public final class LogRecovery {
     }
 
     private void writeCheckpoint() throws IOException {
-        Checkpoint next =
-                new Checkpoint(
+        LogCheckpointFile next =
+                new LogCheckpointFile(
                         context.partition(),
                         damage.isEmpty() ? endOffset : checkpoint.recoveryPoint(),
                         checkpoint.logStartOffset(),
                         Math.min(checkpoint.highWatermark(), endOffset),
                         checkpoint.tombstoneHorizon(),
                         Math.min(checkpoint.compactedEndOffset(), endOffset),
-                        Checkpoint.NO_JOURNAL_KEY,
+                        LogCheckpointFile.NO_JOURNAL_KEY,
                         endOffset < checkpoint.compactedEndOffset()
                                 ? TombstoneAges.UNKNOWN
                                 : checkpoint.tombstoneAges());
@@ -618,7 +623,7 @@ public final class LogRecovery {
                 bytesScanned,
                 List.copyOf(damage),
                 List.copyOf(notes),
-                Suspicion.ofLosses().stream().anyMatch(suspicions::contains));
+                LossSuspicion.ofLosses().stream().anyMatch(suspicions::contains));
     }
 
     private Outcome outcome() {

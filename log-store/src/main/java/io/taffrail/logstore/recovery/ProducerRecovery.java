@@ -8,7 +8,7 @@ import io.taffrail.logstore.segment.DamagedEntryException;
 import io.taffrail.logstore.segment.EntryScanner.Depth;
 import io.taffrail.logstore.segment.Segment;
 import io.taffrail.logstore.segment.SegmentContext;
-import io.taffrail.model.batch.Markers;
+import io.taffrail.model.batch.TransactionMarkers;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -108,7 +108,7 @@ public final class ProducerRecovery {
             ProducerStates producers, SegmentContext context) {
         return (entry, at) -> {
             producers.stored(entry, at);
-            if (Markers.isMarker(entry, at) && context.abortsOnDisk()) {
+            if (TransactionMarkers.isMarker(entry, at) && context.abortsOnDisk()) {
                 producers.limitAborted();
             }
         };

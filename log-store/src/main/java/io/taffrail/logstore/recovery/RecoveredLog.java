@@ -16,6 +16,6 @@ public record RecoveredLog(
         List<Segment> segments,
         LeaderEpochs epochs,
         ProducerStates producers,
-        Checkpoint checkpoint,
+        LogCheckpointFile checkpoint,
         FsyncedEnd fsyncedEnd,
         RecoveryReport report) {}

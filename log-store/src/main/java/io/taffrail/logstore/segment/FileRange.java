@@ -14,7 +14,7 @@ public record FileRange(FileSystem files, Path path, long position, long endPosi
     private static final int CHUNK_BYTES = 256 << 10;
 
     /** Appends the bytes to {@code target}. */
-    public void appendTo(LogFile target, Room room) throws IOException {
+    public void appendTo(LogFile target, BackgroundDiskBudget room) throws IOException {
         appendTo(target, room, LogFile::read);
     }
 
@@ -22,7 +22,8 @@ public record FileRange(FileSystem files, Path path, long position, long endPosi
         void read(LogFile source, long position, ByteBuffer target) throws IOException;
     }
 
-    private void appendTo(LogFile target, Room room, Reading reading) throws IOException {
+    private void appendTo(LogFile target, BackgroundDiskBudget room, Reading reading)
+            throws IOException {
         if (position == endPosition) {
             return;
         }
@@ -44,7 +45,7 @@ public record FileRange(FileSystem files, Path path, long position, long endPosi
      * Makes the bytes the contents of the file {@code copy}, as far as the disk can read them
      * ({@link BadSectors}). Durable when it returns. Leaves no file if there is no room for it.
      */
-    public void saveAs(Path copy, Room room) throws IOException {
+    public void saveAs(Path copy, BackgroundDiskBudget room) throws IOException {
         try (LogFile target = files.open(copy, OpenMode.CREATE)) {
             target.truncate(0);
             appendTo(target, room, BadSectors::read);

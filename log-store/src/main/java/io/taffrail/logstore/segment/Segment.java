@@ -39,7 +39,7 @@ public final class Segment {
     private final SegmentContext context;
     private final long baseOffset;
     private final Path path;
-    private final SegmentFile file;
+    private final SegmentFileHandle file;
 
     private volatile SegmentSummary summary;
     private final AtomicInteger generation = new AtomicInteger();
@@ -52,7 +52,7 @@ public final class Segment {
         this.context = context;
         this.baseOffset = baseOffset;
         this.path = context.file(baseOffset, SegmentContext.LOG_SUFFIX);
-        this.file = new SegmentFile(context.files(), path);
+        this.file = new SegmentFileHandle(context.files(), path);
         this.summary = summary;
     }
 

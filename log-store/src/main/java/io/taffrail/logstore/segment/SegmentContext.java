@@ -24,7 +24,7 @@ public record SegmentContext(
         int indexIntervalBytes,
         int maxProducers,
         boolean abortsOnDisk,
-        Room room) {
+        BackgroundDiskBudget room) {
     public static final String LOG_SUFFIX = ".log";
 
     /** Suffix of entries that a repair has taken out of the log, until the log has them again. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.transaction;
 
-import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.batch.TransactionMarkers;
 import java.nio.ByteBuffer;
 
 /**
@@ -38,8 +38,8 @@ public final class AbortScan {
 
     /** Takes the next entry of the log, which must be verified. */
     public void add(ByteBuffer entry, int at) {
-        if (Markers.isMarker(entry, at)
-                || (Markers.isOfTransaction(entry, at)
+        if (TransactionMarkers.isMarker(entry, at)
+                || (TransactionMarkers.isOfTransaction(entry, at)
                         && RecordBatchLayout.baseOffset(entry, at) < span.endOffset())) {
             states.stored(entry, at);
         }
@@ -72,7 +72,7 @@ public final class AbortScan {
      */
     public AbortBlock atLogEnd() {
         AbortedRanges ranges = states.aborted();
-        for (UndecidedShare open : states.open()) {
+        for (OpenTransactionPart open : states.open()) {
             ranges =
                     ranges.plus(
                             new AbortedRanges.Range(

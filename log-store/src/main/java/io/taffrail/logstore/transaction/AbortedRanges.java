@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.transaction;
 
-import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.batch.TransactionMarkers;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -79,7 +79,9 @@ public final class AbortedRanges {
      *     SliceRevokedException}, the log has changed: get a new {@link Visibility} and read again
      */
     public boolean contains(ByteBuffer entry, int at) {
-        if (isEmpty() || !Markers.isOfTransaction(entry, at) || Markers.isMarker(entry, at)) {
+        if (isEmpty()
+                || !TransactionMarkers.isOfTransaction(entry, at)
+                || TransactionMarkers.isMarker(entry, at)) {
             return false;
         }
         // Not the base offset, because the log start may lie inside the entry.

@@ -51,7 +51,7 @@ public final class TransactionSection {
         ByteBuffer bytes =
                 ByteBuffer.allocate(size + 3 * Integer.BYTES).order(ByteOrder.LITTLE_ENDIAN);
         bytes.putInt(content.open().size());
-        for (UndecidedShare open : content.open()) {
+        for (OpenTransactionPart open : content.open()) {
             bytes.putLong(open.writerId()).putInt(open.number());
             bytes.putLong(open.firstOffset()).putLong(open.lastOffset()).putInt(open.leaderEpoch());
             bytes.putLong(open.records()).putLong(open.endSequence());
@@ -71,12 +71,12 @@ public final class TransactionSection {
 
     /** Reads a section into {@code states}. */
     public static void read(Source source, TransactionStates states) throws IOException {
-        List<UndecidedShare> open =
+        List<OpenTransactionPart> open =
                 readList(
                         source,
                         OPEN_BYTES,
                         b ->
-                                new UndecidedShare(
+                                new OpenTransactionPart(
                                         b.getLong(),
                                         b.getInt(),
                                         b.getLong(),

@@ -2,8 +2,8 @@
 package io.taffrail.logstore.transaction;
 
 import io.taffrail.logstore.transaction.AbortedRanges.Range;
-import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
+import io.taffrail.model.batch.TransactionMarkers;
 import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ public final class TransactionStates {
     /** Number of aborted ranges that leave the memory together: 16 KiB in a file. */
     public static final int BLOCK_RANGES = 512;
 
-    private final Map<TransactionId, UndecidedShare> open =
+    private final Map<TransactionId, OpenTransactionPart> open =
             new LinkedHashMap<>(); // by first offset
     private final Deque<Ending> endings = new ArrayDeque<>(0); // both offsets rise
     private volatile AbortedRanges aborted = AbortedRanges.NONE;
@@ -45,23 +45,23 @@ public final class TransactionStates {
     record Ending(long firstOffset, long markerOffset) {}
 
     /** Copy of the whole state. */
-    record Content(List<UndecidedShare> open, List<Ending> endings, AbortedRanges aborted) {}
+    record Content(List<OpenTransactionPart> open, List<Ending> endings, AbortedRanges aborted) {}
 
     /** Updates the state with a batch or marker of a transaction that is now in the log. */
     public synchronized void stored(ByteBuffer entry, int at) {
         TransactionId id = TransactionId.of(entry, at);
-        if (!Markers.isMarker(entry, at)) {
-            open.merge(id, UndecidedShare.of(entry, at), UndecidedShare::plus);
+        if (!TransactionMarkers.isMarker(entry, at)) {
+            open.merge(id, OpenTransactionPart.of(entry, at), OpenTransactionPart::plus);
             unfinished = true;
             return;
         }
-        UndecidedShare ended = open.remove(id);
+        OpenTransactionPart ended = open.remove(id);
         if (ended == null) {
             return; // a repeated marker
         }
         long markerOffset = RecordBatchLayout.baseOffset(entry, at);
         int count = RecordBatchLayout.baseSequence(entry, at);
-        if (count < ended.endSequence() && count != Markers.ALL) {
+        if (count < ended.endSequence() && count != TransactionMarkers.ALL) {
             Range range =
                     new Range(id.writerId(), id.number(), ended.firstOffset(), markerOffset, count);
             byMarker.add(range);
@@ -124,12 +124,12 @@ public final class TransactionStates {
         open.remove(id);
     }
 
-    public synchronized Optional<UndecidedShare> find(TransactionId id) {
+    public synchronized Optional<OpenTransactionPart> find(TransactionId id) {
         return Optional.ofNullable(open.get(id));
     }
 
     /** Returns the open transactions, the oldest first. */
-    public synchronized List<UndecidedShare> open() {
+    public synchronized List<OpenTransactionPart> open() {
         return List.copyOf(open.values());
     }
 

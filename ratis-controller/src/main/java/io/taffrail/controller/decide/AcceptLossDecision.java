@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.PartitionSelector;
-import io.taffrail.controller.decide.Reply.PartitionOutcome;
+import io.taffrail.controller.decide.CommandReply.PartitionOutcome;
+import io.taffrail.controller.decide.MetadataCommand.PartitionSelector;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.FeatureLevel;
@@ -18,7 +18,7 @@ import java.util.Optional;
 final class AcceptLossDecision {
     private AcceptLossDecision() {}
 
-    static Decision decide(Draft draft, Command.AcceptLoss command) {
+    static CommandResult decide(DecisionBuilder draft, MetadataCommand.AcceptLoss command) {
         if (!draft.supports(FeatureLevel.LOSSES)) {
             return draft.refuse(
                     LogFailure.of(
@@ -28,10 +28,10 @@ final class AcceptLossDecision {
         }
         List<PartitionOutcome> outcomes = new ArrayList<>();
         command.partitions().forEach(selector -> outcomes.add(accept(draft, selector)));
-        return draft.accept(new Reply.Changed(outcomes));
+        return draft.accept(new CommandReply.Changed(outcomes));
     }
 
-    private static PartitionOutcome accept(Draft draft, PartitionSelector selector) {
+    private static PartitionOutcome accept(DecisionBuilder draft, PartitionSelector selector) {
         Optional<PartitionEntry> found = MoveDecision.find(draft, selector);
         if (found.isEmpty()) {
             return new PartitionOutcome(

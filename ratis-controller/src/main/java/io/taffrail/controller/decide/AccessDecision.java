@@ -18,7 +18,7 @@ import java.util.stream.Stream;
 final class AccessDecision {
     private AccessDecision() {}
 
-    static Decision decide(Draft draft, AccessChange change) {
+    static CommandResult decide(DecisionBuilder draft, AccessChange change) {
         boolean isNew =
                 change.hasUsersOrAcls()
                         || Stream.concat(change.added().stream(), change.removed().stream())
@@ -73,6 +73,6 @@ final class AccessDecision {
         if (!after.equals(before)) {
             draft.add(new MetadataChange.AccessChanged(change));
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 }

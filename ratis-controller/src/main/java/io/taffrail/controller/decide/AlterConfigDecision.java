@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.AdoptTopicDefaults;
-import io.taffrail.controller.decide.Command.AlterConfig;
+import io.taffrail.controller.decide.MetadataCommand.AdoptTopicDefaults;
+import io.taffrail.controller.decide.MetadataCommand.AlterConfig;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
@@ -26,7 +26,7 @@ import java.util.TreeMap;
 final class AlterConfigDecision {
     private AlterConfigDecision() {}
 
-    static Decision decide(Draft draft, AlterConfig command) {
+    static CommandResult decide(DecisionBuilder draft, AlterConfig command) {
         Optional<TopicImage> found = TopicDecision.find(draft, command.name(), command.topicId());
         if (found.isEmpty()) {
             return draft.refuse(TopicDecision.unknown(command.name(), command.topicId()));
@@ -46,7 +46,7 @@ final class AlterConfigDecision {
         }
         TopicEntry after = before.withConfigs(configs);
         if (!after.equals(before)) {
-            TopicRules rulesBefore = draft.rules(before);
+            TopicElectionSettings rulesBefore = draft.rules(before);
             draft.add(new MetadataChange.TopicChanged(after));
             TierSwitch.follow(draft, after);
             apply(draft, after, rulesBefore);
@@ -55,20 +55,21 @@ final class AlterConfigDecision {
                 ReassignDecision.adoptReplicationFactor(draft, after.topicId());
             }
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
-    static Decision decide(Draft draft, AdoptTopicDefaults command) {
+    static CommandResult decide(DecisionBuilder draft, AdoptTopicDefaults command) {
         TopicDefaults before = draft.ledger().defaults();
         draft.ledger(draft.ledger().withDefaults(command.defaults()));
         for (TopicImage topic : draft.topics()) {
-            apply(draft, topic.topic(), TopicRules.of(topic.topic(), before));
+            apply(draft, topic.topic(), TopicElectionSettings.of(topic.topic(), before));
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
-    private static void apply(Draft draft, TopicEntry topic, TopicRules before) {
-        TopicRules after = draft.rules(topic);
+    private static void apply(
+            DecisionBuilder draft, TopicEntry topic, TopicElectionSettings before) {
+        TopicElectionSettings after = draft.rules(topic);
         if (after.equals(before)) {
             return;
         }
@@ -79,7 +80,10 @@ final class AlterConfigDecision {
     }
 
     private static void edit(
-            PartitionDraft change, PartitionEntry partition, TopicRules before, TopicRules after) {
+            PartitionChangeBuilder change,
+            PartitionEntry partition,
+            TopicElectionSettings before,
+            TopicElectionSettings after) {
         if (after.flushOnCommit() == before.flushOnCommit()) {
             return;
         }
@@ -89,11 +93,11 @@ final class AlterConfigDecision {
     }
 
     private static Optional<LogFailure> refusal(
-            Draft draft,
+            DecisionBuilder draft,
             AlterConfig command,
             TopicEntry before,
             SortedMap<String, String> configs) {
-        Problems problems = new Problems();
+        RequestProblems problems = new RequestProblems();
         for (String name : command.unset()) {
             checkLevel(draft, name, problems);
             problems.addUnless(
@@ -133,7 +137,7 @@ final class AlterConfigDecision {
     }
 
     private static boolean changesTimestamp(
-            Draft draft, TopicEntry before, Map<String, String> configs) {
+            DecisionBuilder draft, TopicEntry before, Map<String, String> configs) {
         TopicDefaults defaults = draft.ledger().defaults();
         return !defaults.effective(before.settings(), TopicSetting.TIMESTAMP)
                 .equals(
@@ -142,10 +146,10 @@ final class AlterConfigDecision {
     }
 
     static void checkConfigs(
-            Draft draft,
+            DecisionBuilder draft,
             SortedMap<String, String> configs,
             int replicationFactor,
-            Problems problems) {
+            RequestProblems problems) {
         configs.forEach((name, value) -> {
             checkLevel(draft, name, problems);
             boolean isRestored =
@@ -177,7 +181,7 @@ final class AlterConfigDecision {
         }
     }
 
-    private static void checkLevel(Draft draft, String name, Problems problems) {
+    private static void checkLevel(DecisionBuilder draft, String name, RequestProblems problems) {
         int level = FeatureLevel.ofSetting(name);
         problems.addUnless(
                 level == FeatureLevel.MIN || draft.supports(level),
@@ -188,7 +192,8 @@ final class AlterConfigDecision {
                         + ": upgrade all nodes, then run 'taffrail cluster finalize'");
     }
 
-    private static void checkLags(Draft draft, Map<String, String> configs, Problems problems) {
+    private static void checkLags(
+            DecisionBuilder draft, Map<String, String> configs, RequestProblems problems) {
         TopicSetting min = TopicSetting.MIN_COMPACTION_LAG_MS;
         TopicSetting max = TopicSetting.MAX_COMPACTION_LAG_MS;
         if (problems.refusal().isEmpty()

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.AlterPartition;
-import io.taffrail.controller.decide.Command.IsrMember;
-import io.taffrail.controller.decide.Command.Proposal;
-import io.taffrail.controller.decide.Reply.ProposalOutcome;
+import io.taffrail.controller.decide.CommandReply.ProposalOutcome;
+import io.taffrail.controller.decide.MetadataCommand.AlterPartition;
+import io.taffrail.controller.decide.MetadataCommand.IsrMember;
+import io.taffrail.controller.decide.MetadataCommand.Proposal;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -27,15 +27,15 @@ import java.util.TreeSet;
  * refusal of one proposal does not affect the others (P9).
  */
 final class AlterPartitionDecision {
-    private final Draft draft;
+    private final DecisionBuilder draft;
     private final AlterPartition command;
 
-    private AlterPartitionDecision(Draft draft, AlterPartition command) {
+    private AlterPartitionDecision(DecisionBuilder draft, AlterPartition command) {
         this.draft = draft;
         this.command = command;
     }
 
-    static Decision decide(Draft draft, AlterPartition command) {
+    static CommandResult decide(DecisionBuilder draft, AlterPartition command) {
         Optional<LogFailure> stale = draft.staleBroker(command.brokerId(), command.brokerEpoch());
         if (stale.isPresent()) {
             return draft.refuse(stale.get());
@@ -45,7 +45,7 @@ final class AlterPartitionDecision {
         for (Proposal proposal : command.proposals()) {
             outcomes.add(decision.decide(proposal));
         }
-        return draft.accept(new Reply.Proposed(outcomes));
+        return draft.accept(new CommandReply.Proposed(outcomes));
     }
 
     private ProposalOutcome decide(Proposal proposal) {
@@ -93,7 +93,7 @@ final class AlterPartitionDecision {
         }
         if (proposal.leaderEpoch() < partition.leaderEpoch()) {
             return Optional.of(
-                    Draft.staleEpoch(
+                    DecisionBuilder.staleEpoch(
                             "leader epoch", proposal.leaderEpoch(), partition.leaderEpoch()));
         }
         if (!partition.isLedBy(command.brokerId())) {
@@ -101,7 +101,7 @@ final class AlterPartitionDecision {
         }
         if (proposal.partitionEpoch() < partition.partitionEpoch()) {
             return Optional.of(
-                    Draft.staleEpoch(
+                    DecisionBuilder.staleEpoch(
                             "partition epoch",
                             proposal.partitionEpoch(),
                             partition.partitionEpoch()));

@@ -7,8 +7,8 @@ import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.tier.BackupChange;
 import io.taffrail.model.tier.BackupChange.Attempt;
+import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.model.tier.BackupPoint;
-import io.taffrail.model.tier.Backups;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
@@ -26,7 +26,7 @@ final class BackupDecision {
 
     private BackupDecision() {}
 
-    static Decision decide(Draft draft, BackupRequest request) {
+    static CommandResult decide(DecisionBuilder draft, BackupRequest request) {
         if (!draft.supports(FeatureLevel.BACKUPS)) {
             return draft.refuse(
                     LogFailure.of(
@@ -35,7 +35,7 @@ final class BackupDecision {
                                             .formatted(FeatureLevel.BACKUPS))
                             .with("required", FeatureLevel.BACKUPS));
         }
-        Backups backups = draft.image().tiers().backups();
+        BackupMetadata backups = draft.image().tiers().backups();
         if (request instanceof BackupRequest.Restore restore) {
             return PointRestoreDecision.decide(draft, restore);
         }
@@ -59,10 +59,10 @@ final class BackupDecision {
                 expiry(backups, request).forEach(draft::add);
             }
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
-    private static Decision begin(Draft draft, Backups backups) {
+    private static CommandResult begin(DecisionBuilder draft, BackupMetadata backups) {
         if (backups.isRehearsal() || backups.isCreating()) {
             return draft.refuse(
                     LogFailure.of(
@@ -86,15 +86,17 @@ final class BackupDecision {
                                 Math.min(draft.timeMs() / MS_OF_A_NUMBER, MAX_NUMBER)),
                         timeMs,
                         OptionalLong.of(last.sinceMs().orElse(draft.timeMs()))));
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
     /** Refuses an earlier attempt, whose objects a sweep may have deleted (B1). */
-    private static Decision commit(Draft draft, Backups backups, BackupRequest.Commit commit) {
+    private static CommandResult commit(
+            DecisionBuilder draft, BackupMetadata backups, BackupRequest.Commit commit) {
         BackupPoint point = commit.point();
         if (!backups.isActive() || point.number() != backups.attempt().number()) {
             return draft.refuse(
-                    Draft.staleEpoch("attempt", point.number(), backups.attempt().number()));
+                    DecisionBuilder.staleEpoch(
+                            "attempt", point.number(), backups.attempt().number()));
         }
         if (!backups.points().containsKey(point.number())) {
             draft.add(
@@ -104,10 +106,10 @@ final class BackupDecision {
                             commit.terms()
                                     .filter(any -> draft.supports(FeatureLevel.POINT_TERMS))));
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
-    private static void fill(Draft draft, BackupRequest.Leadership leader) {
+    private static void fill(DecisionBuilder draft, BackupRequest.Leadership leader) {
         MetadataImage image = draft.image();
         if (image.tiers().backups().unfilledOf(leader.topicId(), leader.partition()).isPresent()
                 && image.partition(leader.topicId(), leader.partition())
@@ -119,7 +121,8 @@ final class BackupDecision {
         }
     }
 
-    private static void thin(Draft draft, Backups backups, BackupRequest.Thin thin) {
+    private static void thin(
+            DecisionBuilder draft, BackupMetadata backups, BackupRequest.Thin thin) {
         BackupChange.Kept first = backups.points().get(thin.fromNumber());
         BackupChange.Kept kept = backups.points().get(thin.keptNumber());
         if (draft.supports(FeatureLevel.POINT_TERMS)
@@ -132,7 +135,7 @@ final class BackupDecision {
         }
     }
 
-    private static List<BackupChange> expiry(Backups backups, BackupRequest request) {
+    private static List<BackupChange> expiry(BackupMetadata backups, BackupRequest request) {
         if (request instanceof BackupRequest.Expire expire) {
             long below =
                     Math.min(

@@ -4,9 +4,9 @@ package io.taffrail.controller.decide;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.tier.BackupPoint;
-import io.taffrail.model.tier.PointTerms;
+import io.taffrail.model.tier.ManifestPointer;
+import io.taffrail.model.tier.RecoveryPointRetentionTerms;
 import io.taffrail.model.tier.TopicTier;
-import io.taffrail.model.tier.Uploaded;
 import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
@@ -17,7 +17,8 @@ public sealed interface BackupRequest {
     record Begin() implements BackupRequest {}
 
     /** Report that the index of a point is in the store. */
-    record Commit(BackupPoint point, Optional<PointTerms> terms) implements BackupRequest {
+    record Commit(BackupPoint point, Optional<RecoveryPointRetentionTerms> terms)
+            implements BackupRequest {
         public Commit(BackupPoint point) {
             this(point, Optional.empty());
         }
@@ -108,5 +109,5 @@ public sealed interface BackupRequest {
             long startOffset,
             long endOffset,
             long tierStartOffset,
-            Optional<Uploaded> uploaded) {}
+            Optional<ManifestPointer> uploaded) {}
 }

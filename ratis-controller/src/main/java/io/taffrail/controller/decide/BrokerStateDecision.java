@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.ChangeBrokerState;
+import io.taffrail.controller.decide.MetadataCommand.ChangeBrokerState;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -17,14 +17,14 @@ import java.util.Optional;
 final class BrokerStateDecision {
     private BrokerStateDecision() {}
 
-    static Decision decide(Draft draft, ChangeBrokerState command) {
+    static CommandResult decide(DecisionBuilder draft, ChangeBrokerState command) {
         Optional<LogFailure> stale = draft.staleBroker(command.brokerId(), command.brokerEpoch());
         if (stale.isPresent()) {
             return draft.refuse(stale.get());
         }
         BrokerEntry before = draft.image().broker(command.brokerId()).orElseThrow();
         BrokerEntry after = before.withReadOnly(command.readOnly()).withOffline(command.offline());
-        Ledger ledger = draft.ledger();
+        ControllerOnlyState ledger = draft.ledger();
         for (BrokerEntry.Directory directory : after.directories()) {
             ledger = ledger.withSlow(directory.id(), command.slow().contains(directory.id()));
         }
@@ -39,11 +39,11 @@ final class BrokerStateDecision {
                     (topic, partition, replica) ->
                             reconsider(draft, after, topic, partition, replica));
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
     private static void reconsider(
-            Draft draft,
+            DecisionBuilder draft,
             BrokerEntry broker,
             TopicEntry topic,
             PartitionEntry partition,

@@ -8,10 +8,10 @@ import io.taffrail.model.cluster.MetadataVersion;
 import java.util.Optional;
 
 /** State of the controllers at one index of their log. Immutable. */
-public record ControllerState(MetadataImage image, Ledger ledger) {
+public record ControllerState(MetadataImage image, ControllerOnlyState ledger) {
     /** State before the first command. */
     public static final ControllerState EMPTY =
-            new ControllerState(MetadataImage.EMPTY, Ledger.EMPTY);
+            new ControllerState(MetadataImage.EMPTY, ControllerOnlyState.EMPTY);
 
     /**
      * Decides a command against this state.
@@ -21,25 +21,25 @@ public record ControllerState(MetadataImage image, Ledger ledger) {
      * @throws io.taffrail.model.BrokenInvariantException if the command leads to an invalid state.
      *     This is a bug, and it happens on every controller
      */
-    public Decision decide(Command command, MetadataVersion at, long timeMs) {
-        return command.decide(new Draft(this, at, timeMs));
+    public CommandResult decide(MetadataCommand command, MetadataVersion at, long timeMs) {
+        return command.decide(new DecisionBuilder(this, at, timeMs));
     }
 
     /**
      * Returns the refusal of a broker that registers without a disk that holds its replicas (P2),
      * or empty if this state does not refuse it for that.
      */
-    public Optional<LogFailure> missingDisk(Command.RegisterBroker command) {
-        return RegisterDecision.missingDisk(new Draft(this, image.version(), 0), command);
+    public Optional<LogFailure> missingDisk(MetadataCommand.RegisterBroker command) {
+        return RegisterDecision.missingDisk(new DecisionBuilder(this, image.version(), 0), command);
     }
 
     /** Returns whether no command has been decided yet, because the cluster is new. */
     public boolean isNew() {
-        return ledger.lastTimeMs() == Ledger.EMPTY.lastTimeMs();
+        return ledger.lastTimeMs() == ControllerOnlyState.EMPTY.lastTimeMs();
     }
 
     /** Returns the state after a decision on the entry at {@code at}. */
-    public ControllerState after(Decision decision, MetadataVersion at) {
+    public ControllerState after(CommandResult decision, MetadataVersion at) {
         MetadataImage changed = image;
         for (MetadataChange change : decision.changes()) {
             changed = changed.apply(change);

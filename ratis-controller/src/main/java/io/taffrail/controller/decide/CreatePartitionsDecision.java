@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.CreatePartitions;
+import io.taffrail.controller.decide.MetadataCommand.CreatePartitions;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.cluster.TopicImage;
@@ -11,14 +11,14 @@ import java.util.Optional;
 final class CreatePartitionsDecision {
     private CreatePartitionsDecision() {}
 
-    static Decision decide(Draft draft, CreatePartitions command) {
+    static CommandResult decide(DecisionBuilder draft, CreatePartitions command) {
         Optional<TopicImage> found = TopicDecision.find(draft, command.name(), command.topicId());
         if (found.isEmpty()) {
             return draft.refuse(TopicDecision.unknown(command.name(), command.topicId()));
         }
         TopicEntry topic = found.get().topic();
         int present = found.get().partitions().size();
-        Assignments assignments = new Assignments(draft);
+        NewPartitionAssignments assignments = new NewPartitionAssignments(draft);
         Optional<LogFailure> refusal = refusal(assignments, command, topic, present);
         if (refusal.isPresent()) {
             return draft.refuse(refusal.get());
@@ -28,19 +28,22 @@ final class CreatePartitionsDecision {
         } else {
             assignments.placeOn(topic, present, command.assignments());
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
     private static Optional<LogFailure> refusal(
-            Assignments assignments, CreatePartitions command, TopicEntry topic, int present) {
+            NewPartitionAssignments assignments,
+            CreatePartitions command,
+            TopicEntry topic,
+            int present) {
         int added = command.partitions() - present;
-        Problems problems = new Problems();
+        RequestProblems problems = new RequestProblems();
         problems.addUnless(
-                added >= 0 && command.partitions() <= Assignments.MAX_PARTITIONS,
+                added >= 0 && command.partitions() <= NewPartitionAssignments.MAX_PARTITIONS,
                 "partition_count",
                 String.format(
                         "partition_count is %d, but must be between the present number, %d, and %d",
-                        command.partitions(), present, Assignments.MAX_PARTITIONS));
+                        command.partitions(), present, NewPartitionAssignments.MAX_PARTITIONS));
         if (!command.assignments().isEmpty()) {
             problems.addUnless(
                     command.assignments().size() == added,

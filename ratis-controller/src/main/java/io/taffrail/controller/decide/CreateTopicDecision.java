@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.CreateTopic;
+import io.taffrail.controller.decide.MetadataCommand.CreateTopic;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;
@@ -16,7 +16,7 @@ import java.util.Optional;
 final class CreateTopicDecision {
     private CreateTopicDecision() {}
 
-    static Decision decide(Draft draft, CreateTopic command) {
+    static CommandResult decide(DecisionBuilder draft, CreateTopic command) {
         if (draft.image().topic(command.name()).isPresent()) {
             return draft.refuse(
                     LogFailure.of(
@@ -33,7 +33,7 @@ final class CreateTopicDecision {
                                             + " 'taffrail cluster finalize'")
                             .with("required", FeatureLevel.GROUPS));
         }
-        Assignments assignments = new Assignments(draft);
+        NewPartitionAssignments assignments = new NewPartitionAssignments(draft);
         Optional<LogFailure> refusal =
                 PointRestoreDecision.exclusion(draft)
                         .or(() -> refusal(draft, assignments, command));
@@ -49,7 +49,7 @@ final class CreateTopicDecision {
                                 command.configs(),
                                 PartitionerType.MURMUR2,
                                 replicationFactor(command)));
-        topic = GrowthDecision.ofNew(draft, topic, command.wantedReplicas());
+        topic = ReplicaGrowthDecision.ofNew(draft, topic, command.wantedReplicas());
         draft.add(new MetadataChange.TopicChanged(topic));
         TierSwitch.follow(draft, topic);
         if (command.assignments().isEmpty()) {
@@ -57,7 +57,7 @@ final class CreateTopicDecision {
         } else {
             assignments.placeOn(topic, 0, command.assignments());
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
     private static int replicationFactor(CreateTopic command) {
@@ -65,8 +65,9 @@ final class CreateTopicDecision {
         return assignments.isEmpty() ? command.replicationFactor() : assignments.get(0).size();
     }
 
-    static Optional<LogFailure> refusal(Draft draft, Assignments assignments, CreateTopic command) {
-        Problems problems = new Problems();
+    static Optional<LogFailure> refusal(
+            DecisionBuilder draft, NewPartitionAssignments assignments, CreateTopic command) {
+        RequestProblems problems = new RequestProblems();
         checkName(draft, command.name(), problems);
         checkCounts(command, problems);
         assignments.check(command.assignments(), replicationFactor(command), problems);
@@ -80,7 +81,7 @@ final class CreateTopicDecision {
                                 : assignments.nobodyHome(command.assignments()));
     }
 
-    private static void checkName(Draft draft, String name, Problems problems) {
+    private static void checkName(DecisionBuilder draft, String name, RequestProblems problems) {
         try {
             TopicPartition.requireTopicName(name);
         } catch (IllegalArgumentException e) {
@@ -97,7 +98,7 @@ final class CreateTopicDecision {
         }
     }
 
-    private static void checkCounts(CreateTopic command, Problems problems) {
+    private static void checkCounts(CreateTopic command, RequestProblems problems) {
         if (!command.assignments().isEmpty()) {
             problems.addUnless(
                     command.partitions() == 0,
@@ -121,14 +122,14 @@ final class CreateTopicDecision {
                         + ", but must be at least 1");
     }
 
-    private static void checkPartitions(String field, int partitions, Problems problems) {
+    private static void checkPartitions(String field, int partitions, RequestProblems problems) {
         problems.addUnless(
-                partitions >= 1 && partitions <= Assignments.MAX_PARTITIONS,
+                partitions >= 1 && partitions <= NewPartitionAssignments.MAX_PARTITIONS,
                 field,
                 field
                         + ": the number of partitions is "
                         + partitions
                         + ", but must be 1 to "
-                        + Assignments.MAX_PARTITIONS);
+                        + NewPartitionAssignments.MAX_PARTITIONS);
     }
 }

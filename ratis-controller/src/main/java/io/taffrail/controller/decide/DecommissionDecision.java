@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.DecommissionBroker;
+import io.taffrail.controller.decide.MetadataCommand.DecommissionBroker;
 import io.taffrail.controller.placement.ReplicaPlacer;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -17,7 +17,7 @@ import java.util.Set;
 final class DecommissionDecision {
     private DecommissionDecision() {}
 
-    static Decision decide(Draft draft, DecommissionBroker command) {
+    static CommandResult decide(DecisionBuilder draft, DecommissionBroker command) {
         int brokerId = command.brokerId();
         Optional<BrokerEntry> broker = draft.image().broker(brokerId);
         if (broker.isEmpty()) {
@@ -33,12 +33,12 @@ final class DecommissionDecision {
                 && (broker.get().decommissioning() || !draft.supports(FeatureLevel.ENDING_MOVES))) {
             cancelMovesOff(draft, brokerId);
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
     /** Cancels the moves off a broker. Moves whose added replicas are needed continue (P11). */
-    private static void cancelMovesOff(Draft draft, int brokerId) {
-        Moving moving = new Moving(draft, new ReplicaPlacer(draft.image()));
+    private static void cancelMovesOff(DecisionBuilder draft, int brokerId) {
+        PartitionMove moving = new PartitionMove(draft, new ReplicaPlacer(draft.image()));
         Set<TopicId> touched = new LinkedHashSet<>();
         draft.forEachReplicaOn(
                 brokerId,

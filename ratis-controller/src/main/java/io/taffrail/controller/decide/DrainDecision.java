@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.DrainBroker;
+import io.taffrail.controller.decide.MetadataCommand.DrainBroker;
+import io.taffrail.controller.placement.MeasuredSizes;
 import io.taffrail.controller.placement.ReplicaPlacer;
-import io.taffrail.controller.placement.Sizes;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
@@ -22,18 +22,18 @@ import java.util.stream.Stream;
  * the present state, so that a new active controller can continue the work of the previous one.
  */
 public final class DrainDecision {
-    private final Draft draft;
+    private final DecisionBuilder draft;
     private final DrainBroker command;
     private final ReplicaPlacer placer;
     private int underWay;
 
-    private DrainDecision(Draft draft, DrainBroker command) {
+    private DrainDecision(DecisionBuilder draft, DrainBroker command) {
         this.draft = draft;
         this.command = command;
         this.placer = new ReplicaPlacer(draft.image(), command.sizes());
     }
 
-    static Decision decide(Draft draft, DrainBroker command) {
+    static CommandResult decide(DecisionBuilder draft, DrainBroker command) {
         boolean leaves =
                 draft.image()
                         .broker(command.brokerId())
@@ -42,7 +42,7 @@ public final class DrainDecision {
         if (leaves) {
             new DrainDecision(draft, command).drain();
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
     private void drain() {
@@ -77,7 +77,7 @@ public final class DrainDecision {
         Optional<List<Integer>> target = nextTarget(partition, command, draft.image(), placer);
         if (target.isPresent()) {
             underWay++;
-            new Moving(draft, placer).moveTo(topic, partition, target.get());
+            new PartitionMove(draft, placer).moveTo(topic, partition, target.get());
         }
     }
 
@@ -131,7 +131,7 @@ public final class DrainDecision {
             int brokerId,
             int atMost,
             Predicate<BrokerEntry> mayGiveUp,
-            Sizes sizes) {
+            MeasuredSizes sizes) {
         ReplicaPlacer placer = new ReplicaPlacer(state.image(), sizes);
         List<Integer> all =
                 state.image().brokers().stream()
@@ -140,7 +140,7 @@ public final class DrainDecision {
                         .toList();
         DrainBroker atLast = new DrainBroker(brokerId, atMost, all, sizes);
         List<PartitionEntry> stuck = new ArrayList<>();
-        for (TopicImage topic : Draft.topics(state.image())) {
+        for (TopicImage topic : DecisionBuilder.topics(state.image())) {
             for (PartitionEntry partition : topic.partitions()) {
                 if (stuck.size() < atMost
                         && partition.replicaOn(brokerId).isPresent()

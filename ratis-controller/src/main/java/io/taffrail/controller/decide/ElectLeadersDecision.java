@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.ElectLeaders;
-import io.taffrail.controller.decide.Command.PartitionSelector;
-import io.taffrail.controller.decide.Reply.PartitionOutcome;
+import io.taffrail.controller.decide.CommandReply.PartitionOutcome;
+import io.taffrail.controller.decide.MetadataCommand.ElectLeaders;
+import io.taffrail.controller.decide.MetadataCommand.PartitionSelector;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.FeatureLevel;
@@ -22,19 +22,19 @@ import java.util.OptionalInt;
  * replica that contradicts it (I6).
  */
 final class ElectLeadersDecision {
-    private final Draft draft;
+    private final DecisionBuilder draft;
     private final ElectLeaders command;
 
-    private ElectLeadersDecision(Draft draft, ElectLeaders command) {
+    private ElectLeadersDecision(DecisionBuilder draft, ElectLeaders command) {
         this.draft = draft;
         this.command = command;
     }
 
-    static Decision decide(Draft draft, ElectLeaders command) {
+    static CommandResult decide(DecisionBuilder draft, ElectLeaders command) {
         ElectLeadersDecision decision = new ElectLeadersDecision(draft, command);
         List<PartitionSelector> asked =
                 command.partitions().isEmpty()
-                        ? MisplacedLeaders.selectors(draft, Assignments.MAX_PARTITIONS)
+                        ? MisplacedLeaders.selectors(draft, NewPartitionAssignments.MAX_PARTITIONS)
                         : command.partitions();
         List<PartitionOutcome> outcomes = new ArrayList<>();
         for (PartitionSelector selector : asked) {
@@ -43,7 +43,7 @@ final class ElectLeadersDecision {
                 outcomes.add(outcome);
             }
         }
-        return draft.accept(new Reply.Changed(outcomes));
+        return draft.accept(new CommandReply.Changed(outcomes));
     }
 
     private PartitionOutcome decide(PartitionSelector selector) {
@@ -114,7 +114,8 @@ final class ElectLeadersDecision {
     }
 
     private boolean serves(PartitionEntry partition, int brokerId) {
-        Eligibility eligibility = new Eligibility(draft.image(), draft.ledger().slow());
+        ReplicaEligibility eligibility =
+                new ReplicaEligibility(draft.image(), draft.ledger().slow());
         return partition.replicaOn(brokerId).filter(eligibility::serves).isPresent();
     }
 

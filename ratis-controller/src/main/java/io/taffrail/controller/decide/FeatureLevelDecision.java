@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.FinalizeFeatureLevel;
-import io.taffrail.controller.decide.Command.NodeSoftware;
+import io.taffrail.controller.decide.MetadataCommand.FinalizeFeatureLevel;
+import io.taffrail.controller.decide.MetadataCommand.NodeSoftware;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -30,11 +30,11 @@ final class FeatureLevelDecision {
      * Raises the level whatever versions the brokers have registered. They were stopped, and one
      * that is gone for good can be unregistered only once the others serve (P31).
      */
-    static Decision migrate(Draft draft) {
+    static CommandResult migrate(DecisionBuilder draft) {
         if (!draft.supports(MIGRATED)) {
             migration(draft.image()).forEach(draft::add);
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
     /** Returns the changes that bring an image from a lower level to the migrated one. */
@@ -49,11 +49,11 @@ final class FeatureLevelDecision {
         return changes;
     }
 
-    static Decision decide(Draft draft, FinalizeFeatureLevel command) {
+    static CommandResult decide(DecisionBuilder draft, FinalizeFeatureLevel command) {
         int level = command.featureLevel();
         if (draft.supports(level)) {
             StoredRetention.storeInAll(draft); // a recovery may have raised the level without them
-            return draft.accept(new Reply.Done());
+            return draft.accept(new CommandReply.Done());
         }
         SortedMap<Integer, NodeSoftware> older = older(draft, command);
         if (!older.isEmpty()) {
@@ -71,12 +71,12 @@ final class FeatureLevelDecision {
         }
         draft.add(new MetadataChange.FeatureLevelChanged(level));
         StoredRetention.storeInAll(draft);
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
     /** Returns the nodes that do not support the new level, by node id. */
     private static SortedMap<Integer, NodeSoftware> older(
-            Draft draft, FinalizeFeatureLevel command) {
+            DecisionBuilder draft, FinalizeFeatureLevel command) {
         SortedMap<Integer, NodeSoftware> older = new TreeMap<>();
         for (NodeSoftware controller : command.controllers()) {
             if (controller.maxFeatureLevel() < command.featureLevel()) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.SuspectLog;
-import io.taffrail.controller.decide.Eligibility.Fitness;
+import io.taffrail.controller.decide.MetadataCommand.SuspectLog;
+import io.taffrail.controller.decide.ReplicaEligibility.Fitness;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.PossibleLoss;
@@ -49,12 +49,15 @@ final class LeaderElection {
                     .thenComparingLong(SuspectLog::logEndOffset);
 
     private final PartitionEntry partition;
-    private final TopicRules rules;
-    private final Eligibility eligibility;
-    private final Ledger ledger;
+    private final TopicElectionSettings rules;
+    private final ReplicaEligibility eligibility;
+    private final ControllerOnlyState ledger;
 
     LeaderElection(
-            PartitionEntry partition, TopicRules rules, Eligibility eligibility, Ledger ledger) {
+            PartitionEntry partition,
+            TopicElectionSettings rules,
+            ReplicaEligibility eligibility,
+            ControllerOnlyState ledger) {
         this.partition = partition;
         this.rules = rules;
         this.eligibility = eligibility;

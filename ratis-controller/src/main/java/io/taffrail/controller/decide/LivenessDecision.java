@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.FenceBroker;
-import io.taffrail.controller.decide.Command.UnfenceBroker;
+import io.taffrail.controller.decide.MetadataCommand.FenceBroker;
+import io.taffrail.controller.decide.MetadataCommand.UnfenceBroker;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
 import java.util.Optional;
@@ -14,7 +14,7 @@ import java.util.Optional;
 final class LivenessDecision {
     private LivenessDecision() {}
 
-    static Decision fence(Draft draft, FenceBroker command) {
+    static CommandResult fence(DecisionBuilder draft, FenceBroker command) {
         Optional<LogFailure> stale =
                 stale(draft, command.brokerId(), command.brokerEpoch(), command.decidedTerm());
         if (stale.isPresent()) {
@@ -25,11 +25,11 @@ final class LivenessDecision {
             draft.put(broker.withFenced(true));
             leaveAll(draft, command.brokerId());
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
     /** Removes a broker from all ISRs. Other replicas in sync take over its leaderships. */
-    static void leaveAll(Draft draft, int brokerId) {
+    static void leaveAll(DecisionBuilder draft, int brokerId) {
         draft.forEachReplicaOn(
                 brokerId,
                 (topic, partition, replica) -> {
@@ -39,7 +39,7 @@ final class LivenessDecision {
                 });
     }
 
-    static Decision unfence(Draft draft, UnfenceBroker command) {
+    static CommandResult unfence(DecisionBuilder draft, UnfenceBroker command) {
         Optional<LogFailure> stale =
                 stale(draft, command.brokerId(), command.brokerEpoch(), command.decidedTerm());
         if (stale.isPresent()) {
@@ -59,16 +59,17 @@ final class LivenessDecision {
                         }
                     });
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
     private static Optional<LogFailure> stale(
-            Draft draft, int brokerId, long brokerEpoch, long decidedTerm) {
+            DecisionBuilder draft, int brokerId, long brokerEpoch, long decidedTerm) {
         return draft.staleBroker(brokerId, brokerEpoch)
                 .or(() ->
                         decidedTerm == draft.at().term()
                                 ? Optional.empty()
                                 : Optional.of(
-                                        Draft.staleEpoch("term", decidedTerm, draft.at().term())));
+                                        DecisionBuilder.staleEpoch(
+                                                "term", decidedTerm, draft.at().term())));
     }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.PartitionSelector;
-import io.taffrail.controller.decide.Eligibility.Fitness;
+import io.taffrail.controller.decide.MetadataCommand.PartitionSelector;
+import io.taffrail.controller.decide.ReplicaEligibility.Fitness;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.TopicImage;
@@ -26,9 +26,10 @@ public final class MisplacedLeaders {
     public static SortedMap<Integer, List<PartitionSelector>> find(
             ControllerState state, IntPredicate settled, int atMost) {
         SortedMap<Integer, List<PartitionSelector>> byLeader = new TreeMap<>();
-        Eligibility eligibility = new Eligibility(state.image(), state.ledger().slow());
+        ReplicaEligibility eligibility =
+                new ReplicaEligibility(state.image(), state.ledger().slow());
         int found = 0;
-        for (TopicImage topic : Draft.topics(state.image())) {
+        for (TopicImage topic : DecisionBuilder.topics(state.image())) {
             for (PartitionEntry partition : topic.partitions()) {
                 Optional<ReplicaEntry> heir =
                         heir(partition, eligibility)
@@ -45,8 +46,9 @@ public final class MisplacedLeaders {
     }
 
     /** Returns the partitions that an election would give another leader. */
-    static List<PartitionSelector> selectors(Draft draft, int atMost) {
-        Eligibility eligibility = new Eligibility(draft.image(), draft.ledger().slow());
+    static List<PartitionSelector> selectors(DecisionBuilder draft, int atMost) {
+        ReplicaEligibility eligibility =
+                new ReplicaEligibility(draft.image(), draft.ledger().slow());
         List<PartitionSelector> misplaced = new ArrayList<>();
         for (TopicImage topic : draft.topics()) {
             for (PartitionEntry partition : topic.partitions()) {
@@ -58,7 +60,7 @@ public final class MisplacedLeaders {
         return misplaced;
     }
 
-    private static boolean wantsElection(PartitionEntry partition, Eligibility eligibility) {
+    private static boolean wantsElection(PartitionEntry partition, ReplicaEligibility eligibility) {
         return partition.replicas().stream()
                 .filter(replica -> partition.isr().contains(replica.brokerId()))
                 .filter(replica -> eligibility.fitness(replica) == Fitness.FIT)
@@ -67,7 +69,8 @@ public final class MisplacedLeaders {
                 .isPresent();
     }
 
-    private static Optional<ReplicaEntry> heir(PartitionEntry partition, Eligibility eligibility) {
+    private static Optional<ReplicaEntry> heir(
+            PartitionEntry partition, ReplicaEligibility eligibility) {
         ReplicaEntry preferred = partition.replicas().get(0);
         boolean ledByAnother =
                 partition.leader().isPresent() && !partition.isLedBy(preferred.brokerId());

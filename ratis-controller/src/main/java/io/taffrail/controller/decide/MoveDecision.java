@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.PartitionSelector;
+import io.taffrail.controller.decide.MetadataCommand.PartitionSelector;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -20,7 +20,7 @@ import java.util.stream.Stream;
 public final class MoveDecision {
     private MoveDecision() {}
 
-    static Decision endThrottle(Draft draft) {
+    static CommandResult endThrottle(DecisionBuilder draft) {
         boolean needed =
                 isAnythingMoving(draft.image())
                         || (draft.supports(FeatureLevel.ENDING_MOVES)
@@ -28,7 +28,7 @@ public final class MoveDecision {
         if (draft.image().moveThrottle().isPresent() && !needed) {
             draft.add(new MetadataChange.MoveThrottleChanged(OptionalLong.empty()));
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
     /** Returns whether a broker that is being decommissioned still has replicas. */
@@ -44,16 +44,16 @@ public final class MoveDecision {
     }
 
     private static Stream<PartitionEntry> partitions(MetadataImage image) {
-        return Draft.topics(image).stream().flatMap(topic -> topic.partitions().stream());
+        return DecisionBuilder.topics(image).stream().flatMap(topic -> topic.partitions().stream());
     }
 
-    static void throttle(Draft draft, OptionalLong asked) {
+    static void throttle(DecisionBuilder draft, OptionalLong asked) {
         if (asked.isPresent() && !asked.equals(draft.image().moveThrottle())) {
             draft.add(new MetadataChange.MoveThrottleChanged(asked));
         }
     }
 
-    static Optional<PartitionEntry> find(Draft draft, PartitionSelector selector) {
+    static Optional<PartitionEntry> find(DecisionBuilder draft, PartitionSelector selector) {
         return TopicDecision.find(draft, selector.topic(), selector.topicId())
                 .flatMap(topic -> topic.partition(selector.partition()));
     }
@@ -63,7 +63,7 @@ public final class MoveDecision {
                 topic.topic().name(), Optional.of(topic.topic().topicId()), partition.partition());
     }
 
-    static LogFailure unknown(Draft draft, PartitionSelector selector) {
+    static LogFailure unknown(DecisionBuilder draft, PartitionSelector selector) {
         return TopicDecision.find(draft, selector.topic(), selector.topicId()).isEmpty()
                 ? TopicDecision.unknown(selector.topic(), selector.topicId())
                 : LogFailure.of(

@@ -13,12 +13,12 @@ import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.tier.BackupChange;
 import io.taffrail.model.tier.BackupChange.Awaited;
 import io.taffrail.model.tier.BackupChange.Origin;
+import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.model.tier.BackupPoint;
-import io.taffrail.model.tier.Backups;
+import io.taffrail.model.tier.PendingRestoreRange;
 import io.taffrail.model.tier.TierChange;
 import io.taffrail.model.tier.TierState;
 import io.taffrail.model.tier.TopicTier;
-import io.taffrail.model.tier.Unfilled;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -34,15 +34,15 @@ final class PointRestoreDecision {
     private PointRestoreDecision() {}
 
     /** Lets coordinators keep positions and jobs in a topic that does not exist yet (B22). */
-    static Decision await(Draft draft, TopicId topicId) {
+    static CommandResult await(DecisionBuilder draft, TopicId topicId) {
         if (!draft.supports(FeatureLevel.WHOLE_UNDELETE)) {
             return draft.refuse(tooLow());
         }
         draft.add(new Awaited(Optional.of(topicId), draft.timeMs()));
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
-    static void endAbandonedWait(Draft draft) {
+    static void endAbandonedWait(DecisionBuilder draft) {
         Awaited awaited = backups(draft).awaited();
         if (awaited.topicId().isPresent()
                 && Math.abs(draft.timeMs() - awaited.sinceMs()) > AWAITED_MS) {
@@ -62,7 +62,7 @@ final class PointRestoreDecision {
      * Returns the refusal of a new or deleted topic while a restore creates its own (B11). Clients
      * repeat their call.
      */
-    static Optional<LogFailure> exclusion(Draft draft) {
+    static Optional<LogFailure> exclusion(DecisionBuilder draft) {
         return draft.image().tiers().backups().isCreating()
                 ? Optional.of(
                         LogFailure.of(
@@ -71,7 +71,7 @@ final class PointRestoreDecision {
                 : Optional.empty();
     }
 
-    static Decision decide(Draft draft, Restore request) {
+    static CommandResult decide(DecisionBuilder draft, Restore request) {
         Optional<String> conflict =
                 request.mode() == Mode.UNDELETE
                         ? undeleteConflict(draft.image(), request)
@@ -84,7 +84,8 @@ final class PointRestoreDecision {
         }
         // Once all topics were created, a missing one was deleted on purpose.
         boolean creates = request.mode() == Mode.UNDELETE || backups(draft).isCreating();
-        Assignments assignments = new Assignments(draft); // counts all replicas, so only once
+        NewPartitionAssignments assignments =
+                new NewPartitionAssignments(draft); // counts all replicas, so only once
         for (BackupRequest.Topic topic : request.topics()) {
             if (draft.image().topic(topic.entry().topicId()).isPresent()) {
                 raiseStarts(draft, request, topic);
@@ -104,15 +105,15 @@ final class PointRestoreDecision {
                             OptionalLong.of(draft.timeMs()),
                             false));
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
-    private static Backups backups(Draft draft) {
+    private static BackupMetadata backups(DecisionBuilder draft) {
         return draft.image().tiers().backups();
     }
 
     private static Optional<String> undeleteConflict(MetadataImage image, Restore request) {
-        Backups backups = image.tiers().backups();
+        BackupMetadata backups = image.tiers().backups();
         if (backups.isCreating() || backups.isRehearsal()) {
             return Optional.of(
                     "a single topic cannot be restored in a rehearsal, or during the restore of a cluster");
@@ -160,7 +161,7 @@ final class PointRestoreDecision {
                                                 : ""));
     }
 
-    private static void begin(Draft draft, Restore request) {
+    private static void begin(DecisionBuilder draft, Restore request) {
         // Consumers that wait for the cluster may have created it. They must not begin without
         // their positions.
         draft.image()
@@ -184,11 +185,15 @@ final class PointRestoreDecision {
     }
 
     private static Optional<LogFailure> create(
-            Draft draft, Assignments assignments, Restore request, BackupRequest.Topic topic) {
+            DecisionBuilder draft,
+            NewPartitionAssignments assignments,
+            Restore request,
+            BackupRequest.Topic topic) {
         TopicEntry entry =
                 StoredRetention.ofNew(
                         draft,
-                        GrowthDecision.ofNew(draft, topic.entry(), topic.entry().wantedReplicas()));
+                        ReplicaGrowthDecision.ofNew(
+                                draft, topic.entry(), topic.entry().wantedReplicas()));
         if (draft.image().topic(entry.name()).isPresent()) {
             return Optional.of(
                     LogFailure.of(
@@ -214,12 +219,12 @@ final class PointRestoreDecision {
                 CreateTopicDecision.refusal(
                         draft,
                         assignments,
-                        new Command.CreateTopic(
+                        new MetadataCommand.CreateTopic(
                                 entry.topicId(),
                                 entry.name(),
                                 topic.partitions().size(),
                                 entry.replicationFactor(),
-                                GrowthDecision.settingsToCheck(
+                                ReplicaGrowthDecision.settingsToCheck(
                                         draft, entry.configs(), entry.wantedReplicas()),
                                 List.of()));
         if (refusal.isPresent()) {
@@ -247,7 +252,7 @@ final class PointRestoreDecision {
      * Lets a single topic take over only a tier that this cluster has retired. After a recovery, a
      * point can name a tier that the former cluster still uses (B20).
      */
-    private static TopicTier owning(Draft draft, Restore request, TopicTier tier) {
+    private static TopicTier owning(DecisionBuilder draft, Restore request, TopicTier tier) {
         return request.mode() == Mode.UNDELETE
                         && draft.supports(FeatureLevel.POINT_TERMS)
                         && !tier.former().isEmpty()
@@ -259,7 +264,7 @@ final class PointRestoreDecision {
                 : tier;
     }
 
-    private static void continueTier(Draft draft, TopicTier tier) {
+    private static void continueTier(DecisionBuilder draft, TopicTier tier) {
         draft.add(new TierChange.TopicPlaced(tier));
         tier.owned().stream()
                 .filter(draft.image().tiers().retired()::containsKey)
@@ -270,7 +275,8 @@ final class PointRestoreDecision {
      * Lets partitions begin after damage that the brokers have met, once an operator accepts that
      * (B10).
      */
-    private static void raiseStarts(Draft draft, Restore request, BackupRequest.Topic topic) {
+    private static void raiseStarts(
+            DecisionBuilder draft, Restore request, BackupRequest.Topic topic) {
         backups(draft)
                 .unfilledOf(topic.entry().topicId())
                 .forEach((number, range) -> {
@@ -282,7 +288,7 @@ final class PointRestoreDecision {
     }
 
     private static void fillFrom(
-            Draft draft, BackupPoint point, BackupRequest.Topic topic, int number) {
+            DecisionBuilder draft, BackupPoint point, BackupRequest.Topic topic, int number) {
         TopicId topicId = topic.entry().topicId();
         BackupRequest.Partition partition = topic.partitions().get(number);
         draft.add(
@@ -290,7 +296,7 @@ final class PointRestoreDecision {
                         topicId,
                         number,
                         Optional.of(
-                                new Unfilled(
+                                new PendingRestoreRange(
                                         point,
                                         partition.startOffset(),
                                         partition.endOffset(),

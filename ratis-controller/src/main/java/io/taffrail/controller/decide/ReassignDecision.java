@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.Move;
-import io.taffrail.controller.decide.Command.ReassignPartitions;
-import io.taffrail.controller.decide.Reply.PartitionOutcome;
+import io.taffrail.controller.decide.CommandReply.PartitionOutcome;
+import io.taffrail.controller.decide.MetadataCommand.Move;
+import io.taffrail.controller.decide.MetadataCommand.ReassignPartitions;
 import io.taffrail.controller.placement.ReplicaPlacer;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -27,28 +27,28 @@ import java.util.Set;
 final class ReassignDecision {
     private static final String TARGET = "target";
 
-    private final Draft draft;
+    private final DecisionBuilder draft;
     private final ReplicaPlacer placer;
     private final Set<TopicId> touched = new LinkedHashSet<>();
 
     /** Growing topics whose number of replicas the command chooses. */
     private final Set<TopicId> chosen = new LinkedHashSet<>();
 
-    private ReassignDecision(Draft draft) {
+    private ReassignDecision(DecisionBuilder draft) {
         this.draft = draft;
         this.placer = new ReplicaPlacer(draft.image());
     }
 
-    static Decision decide(Draft draft, ReassignPartitions command) {
+    static CommandResult decide(DecisionBuilder draft, ReassignPartitions command) {
         MoveDecision.throttle(draft, command.throttle());
         ReassignDecision decision = new ReassignDecision(draft);
         List<PartitionOutcome> outcomes = new ArrayList<>();
         for (Move move : command.moves()) {
             outcomes.add(decision.decide(move));
         }
-        decision.chosen.forEach(topicId -> GrowthDecision.end(draft, topicId));
+        decision.chosen.forEach(topicId -> ReplicaGrowthDecision.end(draft, topicId));
         decision.touched.forEach(topicId -> adoptReplicationFactor(draft, topicId));
-        return draft.accept(new Reply.Changed(outcomes));
+        return draft.accept(new CommandReply.Changed(outcomes));
     }
 
     private PartitionOutcome decide(Move move) {
@@ -92,7 +92,7 @@ final class ReassignDecision {
                 partition.adding().stream().filter(id -> !target.contains(id)).toList();
         Optional<LogFailure> refusal = mistake.or(() -> tooFewLeft(partition, dropped));
         if (refusal.isEmpty()) {
-            new Moving(draft, placer).moveTo(topic, partition, target);
+            new PartitionMove(draft, placer).moveTo(topic, partition, target);
             touched.add(topic.topicId());
         }
         return refusal;
@@ -100,7 +100,7 @@ final class ReassignDecision {
 
     private Optional<LogFailure> mistake(
             PartitionEntry partition, TopicEntry topic, List<Integer> target) {
-        Problems problems = new Problems();
+        RequestProblems problems = new RequestProblems();
         problems.addUnless(
                 !target.isEmpty(),
                 TARGET,
@@ -147,7 +147,7 @@ final class ReassignDecision {
         }
         Optional<LogFailure> refusal = tooFewLeft(partition, partition.adding());
         if (refusal.isEmpty()) {
-            new Moving(draft, placer).cancel(topic(partition).topic(), partition);
+            new PartitionMove(draft, placer).cancel(topic(partition).topic(), partition);
             touched.add(partition.topicId());
         }
         return refusal;
@@ -189,7 +189,7 @@ final class ReassignDecision {
      * those with fewer replicas show as a problem. The same holds if a cancellation leaves fewer
      * replicas than the topic's min.insync.replicas.
      */
-    static void adoptReplicationFactor(Draft draft, TopicId topicId) {
+    static void adoptReplicationFactor(DecisionBuilder draft, TopicId topicId) {
         TopicImage topic = draft.image().topic(topicId).orElseThrow();
         IntSummaryStatistics counts =
                 topic.partitions().stream()
@@ -212,7 +212,7 @@ final class ReassignDecision {
     }
 
     /** Returns the topic's own min.insync.replicas, or 0. An empty value means a majority. */
-    static int ownMinIsr(Draft draft, TopicEntry topic) {
+    static int ownMinIsr(DecisionBuilder draft, TopicEntry topic) {
         String value = topic.configs().getOrDefault(TopicSetting.MIN_INSYNC_REPLICAS.key(), "0");
         // Controllers of lower levels fail on an empty value and skip the command. All must do
         // alike.

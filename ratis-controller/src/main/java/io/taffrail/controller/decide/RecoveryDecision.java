@@ -19,7 +19,7 @@ import io.taffrail.model.recovery.RecoveryRequest;
 import io.taffrail.model.recovery.RecoveryReview;
 import io.taffrail.model.recovery.RecoveryReview.Finding;
 import io.taffrail.model.recovery.RecoveryReview.Kind;
-import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.recovery.SurvivingNodeReport;
 import io.taffrail.model.tier.TierChange;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -56,9 +56,9 @@ public final class RecoveryDecision {
     private static final Map<String, String> NO_RETENTION =
             Map.of(TopicSetting.RETENTION_MS.key(), "-1", TopicSetting.RETENTION_BYTES.key(), "-1");
 
-    private static final Comparator<Survivor.Log> BY_WHAT_IT_HAS =
-            Comparator.comparingInt(Survivor.Log::lastEpoch)
-                    .thenComparingLong(Survivor.Log::endOffset);
+    private static final Comparator<SurvivingNodeReport.Log> BY_WHAT_IT_HAS =
+            Comparator.comparingInt(SurvivingNodeReport.Log::lastEpoch)
+                    .thenComparingLong(SurvivingNodeReport.Log::endOffset);
 
     /** Fixed shape of the topic {@link TopicEntry#GROUPS}, which only brokers know. */
     public record GroupsTopic(int partitions, Map<String, String> configs) {}
@@ -70,7 +70,7 @@ public final class RecoveryDecision {
     private final RecoveryRequest request;
     private final GroupsTopic groups;
     private final TierRecovery tiers;
-    private final SortedMap<Integer, Survivor> brokers = new TreeMap<>();
+    private final SortedMap<Integer, SurvivingNodeReport> brokers = new TreeMap<>();
     private final MetadataVersion version;
     private final List<Finding> findings = new ArrayList<>();
     private final SortedMap<String, Map<String, String>> formerRetention = new TreeMap<>();
@@ -84,7 +84,7 @@ public final class RecoveryDecision {
         this.image = old.image();
         long term = image.version().term();
         long index = image.version().index();
-        for (Survivor each : request.survivors()) {
+        for (SurvivingNodeReport each : request.survivors()) {
             each.brokerEpoch().ifPresent(any -> brokers.put(each.nodeId(), each));
             MetadataVersion logged = each.controllerVersion().orElse(MetadataVersion.NONE);
             term = Math.max(term, each.appliedMetadata().term());
@@ -109,7 +109,7 @@ public final class RecoveryDecision {
     private Result decide() {
         int level =
                 request.survivors().stream()
-                        .mapToInt(Survivor::featureLevel)
+                        .mapToInt(SurvivingNodeReport::featureLevel)
                         .reduce(image.featureLevel(), Math::max);
         if (image.featureLevel() < FeatureLevelDecision.MIGRATED
                 && level >= FeatureLevelDecision.MIGRATED) {
@@ -133,7 +133,7 @@ public final class RecoveryDecision {
         lost.forEach(each -> apply(new MetadataChange.BrokerChanged(each.withFenced(true))));
         brokers.values()
                 .forEach(each -> apply(new MetadataChange.BrokerChanged(registration(each))));
-        for (TopicImage topic : Draft.topics(image)) {
+        for (TopicImage topic : DecisionBuilder.topics(image)) {
             apply(
                     new MetadataChange.TierChanged(
                             new TierChange.TopicRemoved(topic.topic().topicId())));
@@ -169,7 +169,7 @@ public final class RecoveryDecision {
      * Returns the registration that the directory remembers, so that its mark of a clean stop is
      * valid (P3). The broker sends its addresses when it registers again.
      */
-    private BrokerEntry registration(Survivor broker) {
+    private BrokerEntry registration(SurvivingNodeReport broker) {
         Optional<BrokerEntry> known = old.image().broker(broker.nodeId());
         return new BrokerEntry(
                 broker.nodeId(),
@@ -192,13 +192,13 @@ public final class RecoveryDecision {
      * Returns the ledger. The disks of lost brokers are declared lost, because they belong to the
      * former cluster.
      */
-    private Ledger ledger(List<BrokerEntry> lost) {
-        Ledger ledger =
-                Ledger.EMPTY
+    private ControllerOnlyState ledger(List<BrokerEntry> lost) {
+        ControllerOnlyState ledger =
+                ControllerOnlyState.EMPTY
                         .atLeast(old.ledger().lastTimeMs())
                         .withDefaults(old.ledger().defaults())
                         .withNextProducerId(old.ledger().nextProducerId() + PRODUCER_ID_MARGIN);
-        for (Survivor broker : brokers.values()) {
+        for (SurvivingNodeReport broker : brokers.values()) {
             ledger = ledger.withServed(broker.directoryId(), broker.brokerEpoch().orElseThrow());
         }
         for (BrokerEntry broker : lost) {
@@ -228,7 +228,7 @@ public final class RecoveryDecision {
         List<Integer> damaged = new ArrayList<>();
         for (int number = 0; number < count; number++) {
             Optional<PartitionEntry> known = old.image().partition(topic.id(), number);
-            SortedMap<Integer, Survivor.Log> logs = topic.logsOf(number);
+            SortedMap<Integer, SurvivingNodeReport.Log> logs = topic.logsOf(number);
             PartitionEntry partition = partition(entry, number, known, logs);
             apply(new MetadataChange.PartitionChanged(partition));
             if (known.isEmpty()) {
@@ -256,7 +256,9 @@ public final class RecoveryDecision {
      * Also asks the metadata, because a log forgets that it is suspect once it has reported that.
      */
     private static boolean mayLackRecords(
-            Optional<PartitionEntry> known, int brokerId, Map<Integer, Survivor.Log> logs) {
+            Optional<PartitionEntry> known,
+            int brokerId,
+            Map<Integer, SurvivingNodeReport.Log> logs) {
         return logs.get(brokerId).damaged()
                 || known.flatMap(each -> each.replicaOn(brokerId))
                         .filter(replica -> replica.fault().mayLackRecords())
@@ -265,7 +267,7 @@ public final class RecoveryDecision {
 
     /** Returns the mark of a partition. A loss that waited for an operator still does (I10). */
     private Optional<PossibleLoss> loss(
-            Optional<PartitionEntry> known, SortedMap<Integer, Survivor.Log> logs) {
+            Optional<PartitionEntry> known, SortedMap<Integer, SurvivingNodeReport.Log> logs) {
         Optional<PossibleLoss> marked = known.flatMap(PartitionEntry::loss);
         if (logs.isEmpty()
                 || image.featureLevel() < FeatureLevel.LOSSES
@@ -321,7 +323,7 @@ public final class RecoveryDecision {
             TopicEntry topic,
             int number,
             Optional<PartitionEntry> known,
-            SortedMap<Integer, Survivor.Log> logs) {
+            SortedMap<Integer, SurvivingNodeReport.Log> logs) {
         List<Integer> assigned =
                 known.map(each -> each.replicas().stream().map(ReplicaEntry::brokerId).toList())
                         .orElse(List.of());
@@ -332,7 +334,7 @@ public final class RecoveryDecision {
         List<Integer> removing = asKnown ? known.get().removing() : List.of();
         int lastEpoch =
                 logs.values().stream()
-                        .mapToInt(Survivor.Log::lastEpoch)
+                        .mapToInt(SurvivingNodeReport.Log::lastEpoch)
                         .reduce(known.map(PartitionEntry::leaderEpoch).orElse(0), Math::max);
         return new PartitionEntry(
                 topic.topicId(),
@@ -344,7 +346,7 @@ public final class RecoveryDecision {
                 List.of(),
                 newest(logs),
                 logs.isEmpty() ? List.of(onAnUnknownDisk(brokerIds.get(0))) : List.of(),
-                TopicRules.of(topic, old.ledger().defaults())
+                TopicElectionSettings.of(topic, old.ledger().defaults())
                         .effectiveMinIsr(
                                 brokerIds.size() - Math.max(adding.size(), removing.size())),
                 false,
@@ -389,9 +391,13 @@ public final class RecoveryDecision {
      * retention has emptied has no epoch, so logs that end below the start of another one are left
      * out first.
      */
-    private static List<Integer> newest(SortedMap<Integer, Survivor.Log> logs) {
-        long start = logs.values().stream().mapToLong(Survivor.Log::startOffset).max().orElse(0);
-        Optional<Survivor.Log> best =
+    private static List<Integer> newest(SortedMap<Integer, SurvivingNodeReport.Log> logs) {
+        long start =
+                logs.values().stream()
+                        .mapToLong(SurvivingNodeReport.Log::startOffset)
+                        .max()
+                        .orElse(0);
+        Optional<SurvivingNodeReport.Log> best =
                 logs.values().stream().filter(log -> log.endOffset() >= start).max(BY_WHAT_IT_HAS);
         return logs.keySet().stream()
                 .filter(id -> BY_WHAT_IT_HAS.compare(logs.get(id), best.orElseThrow()) == 0)

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.DirectoryClaim;
-import io.taffrail.controller.decide.Command.RegisterBroker;
-import io.taffrail.controller.placement.ReplicaPlace;
+import io.taffrail.controller.decide.MetadataCommand.DirectoryClaim;
+import io.taffrail.controller.decide.MetadataCommand.RegisterBroker;
+import io.taffrail.controller.placement.ReplicaLocation;
 import io.taffrail.controller.placement.ReplicaPlacer;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -27,32 +27,32 @@ import java.util.OptionalLong;
  * still count as complete (P2, P3, P21).
  */
 final class RegisterDecision {
-    private final Draft draft;
+    private final DecisionBuilder draft;
     private final RegisterBroker command;
     private final Optional<BrokerEntry> before;
     private Optional<ReplicaPlacer> placer = Optional.empty();
 
-    private RegisterDecision(Draft draft, RegisterBroker command) {
+    private RegisterDecision(DecisionBuilder draft, RegisterBroker command) {
         this.draft = draft;
         this.command = command;
         this.before = draft.image().broker(command.brokerId());
     }
 
-    static Decision decide(Draft draft, RegisterBroker command) {
+    static CommandResult decide(DecisionBuilder draft, RegisterBroker command) {
         return new RegisterDecision(draft, command).decide();
     }
 
     /** Returns the refusal of a broker that has to wait for its disk (P2), or empty for others. */
-    static Optional<LogFailure> missingDisk(Draft draft, RegisterBroker command) {
+    static Optional<LogFailure> missingDisk(DecisionBuilder draft, RegisterBroker command) {
         RegisterDecision decision = new RegisterDecision(draft, command);
         return decision.isRegistered() || decision.otherRefusal().isPresent()
                 ? Optional.empty()
                 : decision.missingDisk();
     }
 
-    private Decision decide() {
+    private CommandResult decide() {
         if (isRegistered()) {
-            return draft.accept(new Reply.Registered(before.get().brokerEpoch()));
+            return draft.accept(new CommandReply.Registered(before.get().brokerEpoch()));
         }
         Optional<LogFailure> refusal = otherRefusal().or(this::missingDisk);
         if (refusal.isPresent()) {
@@ -67,7 +67,7 @@ final class RegisterDecision {
                 known.directories()
                         .forEach(directory ->
                                 draft.ledger(draft.ledger().withLost(directory.id(), false))));
-        return draft.accept(new Reply.Registered(draft.at().index()));
+        return draft.accept(new CommandReply.Registered(draft.at().index()));
     }
 
     private boolean isRegistered() {
@@ -100,7 +100,7 @@ final class RegisterDecision {
         return before.isEmpty() || replaced == present
                 ? Optional.empty()
                 : Optional.of(
-                        Draft.staleEpoch(
+                        DecisionBuilder.staleEpoch(
                                 "epoch of broker " + command.brokerId(), replaced, present));
     }
 
@@ -281,7 +281,7 @@ final class RegisterDecision {
      * another disk counts as another replica (P2).
      */
     private void fillAnew(TopicEntry topic, PartitionEntry partition, ReplicaEntry gone) {
-        ReplicaPlace place = placer().add(command.brokerId());
+        ReplicaLocation place = placer().add(command.brokerId());
         ReplicaEntry empty =
                 new ReplicaEntry(
                         place.brokerId(),
@@ -319,7 +319,8 @@ final class RegisterDecision {
         return served != null && claim.storedBrokerEpoch().orElse(-1) < served;
     }
 
-    private boolean lostNothing(DirectoryClaim claim, TopicRules rules, ReplicaEntry replica) {
+    private boolean lostNothing(
+            DirectoryClaim claim, TopicElectionSettings rules, ReplicaEntry replica) {
         OptionalLong lastEpoch =
                 before.map(known -> OptionalLong.of(known.brokerEpoch()))
                         .orElse(OptionalLong.empty());
@@ -334,13 +335,13 @@ final class RegisterDecision {
      * dropped records that it acknowledged without an fsync (P18).
      */
     private boolean yieldsAfterFailure(
-            TopicRules rules, PartitionEntry partition, ReplicaEntry replica) {
+            TopicElectionSettings rules, PartitionEntry partition, ReplicaEntry replica) {
         return draft.supports(FeatureLevel.DIRECTORY_RETURN)
                 && failedUnflushed(rules, replica)
                 && partition.isr().size() + partition.elr().size() > 1;
     }
 
-    private boolean failedUnflushed(TopicRules rules, ReplicaEntry replica) {
+    private boolean failedUnflushed(TopicElectionSettings rules, ReplicaEntry replica) {
         return wasOffline(replica.directoryId())
                 && !(rules.flushOnCommit() && replica.flushProven());
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.ReplaceDisk;
+import io.taffrail.controller.decide.MetadataCommand.ReplaceDisk;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -21,7 +21,7 @@ import java.util.TreeSet;
 final class ReplaceDiskDecision {
     private ReplaceDiskDecision() {}
 
-    static Decision decide(Draft draft, ReplaceDisk command) {
+    static CommandResult decide(DecisionBuilder draft, ReplaceDisk command) {
         Optional<BrokerEntry> broker = draft.image().broker(command.brokerId());
         if (broker.isEmpty()) {
             return draft.refuse(MoveDecision.unknownBroker(command.brokerId()));
@@ -45,7 +45,7 @@ final class ReplaceDiskDecision {
                         giveUp(draft, topic, partition, replica);
                     }
                 });
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
     /** Returns all disks of a dead broker, or the failed disks of a living one. */
@@ -60,7 +60,10 @@ final class ReplaceDiskDecision {
     }
 
     private static void giveUp(
-            Draft draft, TopicEntry topic, PartitionEntry partition, ReplicaEntry replica) {
+            DecisionBuilder draft,
+            TopicEntry topic,
+            PartitionEntry partition,
+            ReplicaEntry replica) {
         draft.ledger(draft.ledger().withoutSuspect(partition, replica.brokerId()));
         draft.change(
                 topic,

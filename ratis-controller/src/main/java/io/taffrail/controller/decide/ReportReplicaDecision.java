@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.ReportReplica;
-import io.taffrail.controller.decide.Command.SuspectLog;
+import io.taffrail.controller.decide.MetadataCommand.ReportReplica;
+import io.taffrail.controller.decide.MetadataCommand.SuspectLog;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.FeatureLevel;
@@ -22,15 +22,15 @@ import java.util.TreeSet;
  * (I6), or that it is sound again.
  */
 final class ReportReplicaDecision {
-    private final Draft draft;
+    private final DecisionBuilder draft;
     private final ReportReplica report;
 
-    private ReportReplicaDecision(Draft draft, ReportReplica report) {
+    private ReportReplicaDecision(DecisionBuilder draft, ReportReplica report) {
         this.draft = draft;
         this.report = report;
     }
 
-    static Decision decide(Draft draft, ReportReplica report) {
+    static CommandResult decide(DecisionBuilder draft, ReportReplica report) {
         Optional<LogFailure> stale = draft.staleBroker(report.brokerId(), report.brokerEpoch());
         if (stale.isPresent()) {
             return draft.refuse(stale.get());
@@ -39,7 +39,7 @@ final class ReportReplicaDecision {
     }
 
     /** Returns the report as controllers of the cluster's lowest feature level read it. */
-    private static ReportReplica readable(Draft draft, ReportReplica report) {
+    private static ReportReplica readable(DecisionBuilder draft, ReportReplica report) {
         boolean isUnknown =
                 report.fault() == ReplicaFault.CONTRADICTS
                         && !draft.supports(FeatureLevel.CONTRADICTIONS);
@@ -51,7 +51,7 @@ final class ReportReplicaDecision {
                         : new SuspectLog(log.lastEpoch(), log.logEndOffset()));
     }
 
-    private Decision decide() {
+    private CommandResult decide() {
         Optional<PartitionEntry> found =
                 draft.image()
                         .partition(report.topicId(), report.partition())
@@ -65,11 +65,11 @@ final class ReportReplicaDecision {
         PartitionEntry partition = found.get();
         if (report.leaderEpoch() != partition.leaderEpoch() && !countsInAnyEpoch()) {
             return draft.refuse(
-                    Draft.staleEpoch(
+                    DecisionBuilder.staleEpoch(
                             "leader epoch", report.leaderEpoch(), partition.leaderEpoch()));
         }
         record(partition);
-        return draft.accept(new Reply.Reported(!isMember(current(), report.brokerId())));
+        return draft.accept(new CommandReply.Reported(!isMember(current(), report.brokerId())));
     }
 
     /**
@@ -151,7 +151,8 @@ final class ReportReplicaDecision {
      * which have every committed record, to replicas that may have fewer.
      */
     private Optional<Integer> heir(PartitionEntry partition) {
-        Eligibility eligibility = new Eligibility(draft.image(), draft.ledger().slow());
+        ReplicaEligibility eligibility =
+                new ReplicaEligibility(draft.image(), draft.ledger().slow());
         return partition.replicas().stream()
                 .filter(replica -> replica.fault() == ReplicaFault.CONTRADICTS)
                 .filter(eligibility::serves)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.BeginControlledShutdown;
+import io.taffrail.controller.decide.MetadataCommand.BeginControlledShutdown;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
@@ -13,7 +13,7 @@ import java.util.Optional;
 public final class ShutdownDecision {
     private ShutdownDecision() {}
 
-    static Decision decide(Draft draft, BeginControlledShutdown command) {
+    static CommandResult decide(DecisionBuilder draft, BeginControlledShutdown command) {
         Optional<LogFailure> stale = draft.staleBroker(command.brokerId(), command.brokerEpoch());
         if (stale.isPresent()) {
             return draft.refuse(stale.get());
@@ -23,7 +23,7 @@ public final class ShutdownDecision {
             draft.put(broker.withShuttingDown(true));
             LivenessDecision.leaveAll(draft, command.brokerId());
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
     /**

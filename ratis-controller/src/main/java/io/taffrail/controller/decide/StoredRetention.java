@@ -18,7 +18,7 @@ final class StoredRetention {
     /**
      * Returns a new or restored topic as the cluster stores it. A restored one keeps its defaults.
      */
-    static TopicEntry ofNew(Draft draft, TopicEntry topic) {
+    static TopicEntry ofNew(DecisionBuilder draft, TopicEntry topic) {
         if (!draft.supports(FeatureLevel.STORED_RETENTION)) {
             return topic.withStoredDefaults(Map.of()).withRestoreDowntime(Optional.empty());
         }
@@ -28,7 +28,7 @@ final class StoredRetention {
     }
 
     /** Stores the present defaults in the topics that have none. Part of a finalize. */
-    static void storeInAll(Draft draft) {
+    static void storeInAll(DecisionBuilder draft) {
         for (TopicImage each : draft.topics()) {
             TopicEntry stored = ofNew(draft, each.topic());
             if (!stored.equals(each.topic())) {

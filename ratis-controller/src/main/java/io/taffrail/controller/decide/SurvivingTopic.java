@@ -6,7 +6,7 @@ import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.TopicImage;
-import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.recovery.SurvivingNodeReport;
 import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashMap;
@@ -27,15 +27,15 @@ record SurvivingTopic(
         String name,
         TopicId id,
         Optional<TopicImage> known,
-        SortedMap<Integer, SortedMap<Integer, Survivor.Log>> logs,
+        SortedMap<Integer, SortedMap<Integer, SurvivingNodeReport.Log>> logs,
         MetadataVersion seenAt) {
 
     /**
      * Returns all topics, ordered by name. Of topics with the same name, the latest comes first.
      */
-    static List<SurvivingTopic> of(MetadataImage image, List<Survivor> brokers) {
+    static List<SurvivingTopic> of(MetadataImage image, List<SurvivingNodeReport> brokers) {
         Map<TopicId, SurvivingTopic> topics = new LinkedHashMap<>();
-        for (TopicImage topic : Draft.topics(image)) {
+        for (TopicImage topic : DecisionBuilder.topics(image)) {
             TopicId id = topic.topic().topicId();
             topics.put(
                     id,
@@ -46,8 +46,8 @@ record SurvivingTopic(
                             new TreeMap<>(),
                             image.version()));
         }
-        for (Survivor broker : brokers) {
-            for (Survivor.Log log : broker.logs()) {
+        for (SurvivingNodeReport broker : brokers) {
+            for (SurvivingNodeReport.Log log : broker.logs()) {
                 TopicPartition partition = log.partition();
                 SurvivingTopic topic =
                         topics.computeIfAbsent(
@@ -88,7 +88,7 @@ record SurvivingTopic(
     }
 
     /** Returns the logs of a partition by broker id. */
-    SortedMap<Integer, Survivor.Log> logsOf(int partition) {
+    SortedMap<Integer, SurvivingNodeReport.Log> logsOf(int partition) {
         return logs.getOrDefault(partition, Collections.emptySortedMap());
     }
 

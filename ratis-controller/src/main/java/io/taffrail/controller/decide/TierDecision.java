@@ -5,13 +5,13 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
+import io.taffrail.model.tier.ManifestPointer;
 import io.taffrail.model.tier.TierChange;
 import io.taffrail.model.tier.TierCommit;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TierState;
-import io.taffrail.model.tier.Tiers;
+import io.taffrail.model.tier.TieredStorageMetadata;
 import io.taffrail.model.tier.TopicTier;
-import io.taffrail.model.tier.Uploaded;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
@@ -20,7 +20,7 @@ import java.util.UUID;
 final class TierDecision {
     private TierDecision() {}
 
-    static Decision decide(Draft draft, TierRequest request) {
+    static CommandResult decide(DecisionBuilder draft, TierRequest request) {
         if (request instanceof TierRequest.Backup backup) {
             return BackupDecision.decide(draft, backup.request());
         }
@@ -33,10 +33,10 @@ final class TierDecision {
                             .with("required", FeatureLevel.TIERS));
         }
         if (request instanceof TierRequest.Restore restore) {
-            return RestoreDecision.decide(draft, restore);
+            return TierRestoreDecision.decide(draft, restore);
         }
         if (request instanceof TierRequest.TakeOver takeOver) {
-            return RestoreDecision.takeOver(draft, takeOver.topicId());
+            return TierRestoreDecision.takeOver(draft, takeOver.topicId());
         }
         switch (request) {
             case TierRequest.AdoptStore adoption -> adopt(draft, adoption.storeId());
@@ -45,15 +45,15 @@ final class TierDecision {
             case TierRequest.BeginDeletion begin -> beginDeletion(draft, begin);
             default -> forget(draft, ((TierRequest.Forget) request).tierId());
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
     /**
      * Takes a store, unless a topic or a restore uses the present one. That happens if two
      * operators turn tiering on at once, and all brokers have then found both ids.
      */
-    static void adopt(Draft draft, UUID storeId) {
-        Tiers tiers = draft.image().tiers();
+    static void adopt(DecisionBuilder draft, UUID storeId) {
+        TieredStorageMetadata tiers = draft.image().tiers();
         if (tiers.topics().isEmpty()
                 && tiers.backups().unfilled().isEmpty()
                 && !tiers.storeId().equals(Optional.of(storeId))) {
@@ -64,7 +64,7 @@ final class TierDecision {
         }
     }
 
-    private static void commit(Draft draft, TierCommit commit) {
+    private static void commit(DecisionBuilder draft, TierCommit commit) {
         TierState before = draft.image().tiers().stateOf(commit.topicId(), commit.partition());
         TierState after = commit.applyTo(before);
         if (isOfLeader(draft.image(), commit)
@@ -94,18 +94,19 @@ final class TierDecision {
         }
         return commit.previous().equals(state.manifest())
                 && commit.uploaded().get().endOffset()
-                        >= state.uploaded().map(Uploaded::endOffset).orElse(0L);
+                        >= state.uploaded().map(ManifestPointer::endOffset).orElse(0L);
     }
 
-    private static void forget(Draft draft, TierId tierId) {
+    private static void forget(DecisionBuilder draft, TierId tierId) {
         Long retiredMs = draft.image().tiers().retired().get(tierId);
-        if (retiredMs != null && draft.timeMs() - retiredMs >= Tiers.RETIREMENT.toMillis()) {
+        if (retiredMs != null
+                && draft.timeMs() - retiredMs >= TieredStorageMetadata.RETIREMENT.toMillis()) {
             draft.add(new TierChange.Forgotten(tierId));
         }
     }
 
-    private static void beginDeletion(Draft draft, TierRequest.BeginDeletion request) {
-        Tiers tiers = draft.image().tiers();
+    private static void beginDeletion(DecisionBuilder draft, TierRequest.BeginDeletion request) {
+        TieredStorageMetadata tiers = draft.image().tiers();
         if (draft.supports(FeatureLevel.UNDELETE)
                 && Objects.equals(tiers.retired().get(request.tierId()), request.retiredMs())
                 && !tiers.deleting().contains(request.tierId())) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.model.Downtime;
+import io.taffrail.model.LogDowntime;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.tier.TierCommit;
 import io.taffrail.model.tier.TierId;
@@ -14,7 +14,7 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** Request of a broker about tiers, in a {@link Command.ChangeTiers}. */
+/** Request of a broker about tiers, in a {@link MetadataCommand.ChangeTiers}. */
 public sealed interface TierRequest {
     /** Adoption of a store that all live brokers have found (S13). */
     record AdoptStore(UUID storeId) implements TierRequest {}
@@ -45,7 +45,7 @@ public sealed interface TierRequest {
             SortedMap<String, String> configs,
             int replicationFactor,
             int wantedReplicas,
-            Optional<Downtime> downtime,
+            Optional<LogDowntime> downtime,
             List<TierState> partitions)
             implements TierRequest {
         public Restore {

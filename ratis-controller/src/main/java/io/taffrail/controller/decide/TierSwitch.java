@@ -25,11 +25,11 @@ final class TierSwitch {
 
     /** Adds the reasons why a topic cannot have these settings to {@code problems}. */
     static void check(
-            Draft draft,
+            DecisionBuilder draft,
             TopicId topicId,
             String name,
             Map<String, String> configs,
-            Problems problems) {
+            RequestProblems problems) {
         boolean wasTiered = draft.image().tiers().of(topicId).isPresent();
         if (TopicDefaults.isTiered(configs)) {
             checkTiered(draft, name, configs, wasTiered, problems);
@@ -45,11 +45,11 @@ final class TierSwitch {
     }
 
     private static void checkTiered(
-            Draft draft,
+            DecisionBuilder draft,
             String name,
             Map<String, String> configs,
             boolean wasTiered,
-            Problems problems) {
+            RequestProblems problems) {
         TopicSetting policy = TopicSetting.CLEANUP_POLICY;
         String inherited =
                 wasTiered ? policy.builtIn() : draft.ledger().defaults().inherited(policy);
@@ -69,7 +69,7 @@ final class TierSwitch {
     }
 
     private static void checkEnd(
-            SortedMap<Integer, TierState> states, String name, Problems problems) {
+            SortedMap<Integer, TierState> states, String name, RequestProblems problems) {
         states.entrySet().stream()
                 .filter(each -> each.getValue().dependsOnStore())
                 .findFirst()
@@ -86,7 +86,7 @@ final class TierSwitch {
     }
 
     /** Gives a topic a tier or retires it, as its new settings say. */
-    static void follow(Draft draft, TopicEntry topic) {
+    static void follow(DecisionBuilder draft, TopicEntry topic) {
         if (!TopicDefaults.isTiered(topic.configs())) {
             retire(draft, topic.topicId());
         } else if (draft.image().tiers().of(topic.topicId()).isEmpty()) {
@@ -99,7 +99,7 @@ final class TierSwitch {
     }
 
     /** Ends the tiering of a topic, if it is tiered. Brokers then delete its objects (S7). */
-    static void retire(Draft draft, TopicId topicId) {
+    static void retire(DecisionBuilder draft, TopicId topicId) {
         Optional<TopicTier> tier = draft.image().tiers().of(topicId);
         if (tier.isPresent()) {
             draft.add(new TierChange.TopicRemoved(topicId));

@@ -13,7 +13,7 @@ import java.util.Optional;
 final class TopicDecision {
     private TopicDecision() {}
 
-    static Decision delete(Draft draft, Command.DeleteTopic command) {
+    static CommandResult delete(DecisionBuilder draft, MetadataCommand.DeleteTopic command) {
         Optional<TopicImage> topic = find(draft, command.name(), command.topicId());
         if (topic.isEmpty()) {
             return draft.refuse(unknown(command.name(), command.topicId()));
@@ -23,10 +23,10 @@ final class TopicDecision {
             return draft.refuse(exclusion.get());
         }
         remove(draft, topic.get());
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 
-    static void remove(Draft draft, TopicImage topic) {
+    static void remove(DecisionBuilder draft, TopicImage topic) {
         TopicId topicId = topic.topic().topicId();
         draft.ledger(draft.ledger().withoutTopic(topic));
         TierSwitch.retire(draft, topicId);
@@ -40,7 +40,8 @@ final class TopicDecision {
         draft.add(new MetadataChange.TopicDeleted(topicId));
     }
 
-    static Optional<TopicImage> find(Draft draft, String name, Optional<TopicId> topicId) {
+    static Optional<TopicImage> find(
+            DecisionBuilder draft, String name, Optional<TopicId> topicId) {
         return draft.image()
                 .topic(name)
                 .filter(topic ->

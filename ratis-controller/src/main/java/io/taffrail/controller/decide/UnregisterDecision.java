@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.decide.Command.UnregisterBroker;
+import io.taffrail.controller.decide.MetadataCommand.UnregisterBroker;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -15,11 +15,11 @@ import java.util.Optional;
 final class UnregisterDecision {
     private UnregisterDecision() {}
 
-    static Decision decide(Draft draft, UnregisterBroker command) {
+    static CommandResult decide(DecisionBuilder draft, UnregisterBroker command) {
         int brokerId = command.brokerId();
         Optional<BrokerEntry> broker = draft.image().broker(brokerId);
         if (broker.isEmpty()) {
-            return draft.accept(new Reply.Done());
+            return draft.accept(new CommandReply.Done());
         }
         if (!broker.get().fenced()) {
             return draft.refuse(
@@ -50,6 +50,6 @@ final class UnregisterDecision {
                             .withSlow(directory.id(), false)
                             .withLost(directory.id(), false));
         }
-        return draft.accept(new Reply.Done());
+        return draft.accept(new CommandReply.Done());
     }
 }

@@ -2,8 +2,8 @@
 package io.taffrail.controller.membership;
 
 import io.taffrail.api.internal.v1.IntroduceResponse;
-import io.taffrail.controller.decide.Command.NodeSoftware;
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.decide.MetadataCommand.NodeSoftware;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.model.HostPort;
 import java.util.List;
 import java.util.Optional;
@@ -13,7 +13,7 @@ import java.util.UUID;
 public final class IntroductionTranslator {
     private IntroductionTranslator() {}
 
-    public static IntroduceResponse toProto(Introduction introduction) {
+    public static IntroduceResponse toProto(ControllerIntroduction introduction) {
         IntroduceResponse.Builder proto =
                 IntroduceResponse.newBuilder()
                         .setPeerId(introduction.name().toString())
@@ -29,7 +29,7 @@ public final class IntroductionTranslator {
         return proto.build();
     }
 
-    private static io.taffrail.api.internal.v1.Formation toProto(FormedGroup group) {
+    private static io.taffrail.api.internal.v1.Formation toProto(FormedQuorum group) {
         return io.taffrail.api.internal.v1.Formation.newBuilder()
                 .setClusterId(group.clusterId().toString())
                 .addAllPeerIds(texts(group.names()))
@@ -41,32 +41,32 @@ public final class IntroductionTranslator {
      *
      * @throws IllegalArgumentException if the message is malformed
      */
-    public static Introduction toModel(IntroduceResponse proto) {
-        PeerName name = PeerName.parse(proto.getPeerId());
-        return new Introduction(
-                new GroupPeer(
+    public static ControllerIntroduction toModel(IntroduceResponse proto) {
+        RaftPeerName name = RaftPeerName.parse(proto.getPeerId());
+        return new ControllerIntroduction(
+                new QuorumVoter(
                         name,
                         HostPort.parse(proto.getRaftAddress()),
                         HostPort.parse(proto.getApiAddress())),
                 proto.getControllersList(),
                 proto.hasFormation()
                         ? Optional.of(
-                                new FormedGroup(
+                                new FormedQuorum(
                                         UUID.fromString(proto.getFormation().getClusterId()),
                                         names(proto.getFormation().getPeerIdsList())))
                         : Optional.empty(),
                 proto.getRunning(),
-                new GroupConfiguration(
+                new QuorumConfiguration(
                         proto.getConfigurationIndex(), names(proto.getMemberIdsList())),
                 new NodeSoftware(
                         name.nodeId(), proto.getMaxFeatureLevel(), proto.getSoftwareVersion()));
     }
 
-    private static List<String> texts(List<PeerName> names) {
-        return names.stream().map(PeerName::toString).toList();
+    private static List<String> texts(List<RaftPeerName> names) {
+        return names.stream().map(RaftPeerName::toString).toList();
     }
 
-    private static List<PeerName> names(List<String> texts) {
-        return texts.stream().map(PeerName::parse).toList();
+    private static List<RaftPeerName> names(List<String> texts) {
+        return texts.stream().map(RaftPeerName::parse).toList();
     }
 }

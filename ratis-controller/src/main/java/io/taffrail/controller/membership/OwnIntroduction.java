@@ -3,8 +3,8 @@ package io.taffrail.controller.membership;
 
 import io.taffrail.controller.ControllerPeer;
 import io.taffrail.controller.ControllerSettings;
-import io.taffrail.controller.decide.Command.NodeSoftware;
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.decide.MetadataCommand.NodeSoftware;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.model.cluster.FeatureLevel;
 import java.util.List;
 import java.util.Optional;
@@ -12,33 +12,33 @@ import java.util.function.Supplier;
 
 /** Present introduction of this controller. Thread-safe. */
 public final class OwnIntroduction {
-    private final GroupPeer self;
+    private final QuorumVoter self;
     private final List<String> controllers;
     private final NodeSoftware software;
-    private Optional<FormedGroup> written = Optional.empty();
-    private Optional<Supplier<GroupConfiguration>> configuration = Optional.empty();
+    private Optional<FormedQuorum> written = Optional.empty();
+    private Optional<Supplier<QuorumConfiguration>> configuration = Optional.empty();
 
     public OwnIntroduction(ControllerSettings settings) {
-        PeerName name = new PeerName(settings.nodeId(), settings.directoryId());
+        RaftPeerName name = new RaftPeerName(settings.nodeId(), settings.directoryId());
         ControllerPeer listed = settings.self();
-        self = new GroupPeer(name, listed.raftAddress(), listed.apiAddress());
+        self = new QuorumVoter(name, listed.raftAddress(), listed.apiAddress());
         controllers = settings.peers().stream().map(ControllerPeer::toString).toList();
         software =
                 new NodeSoftware(settings.nodeId(), FeatureLevel.MAX, settings.softwareVersion());
     }
 
-    public synchronized Introduction get() {
-        return new Introduction(
+    public synchronized ControllerIntroduction get() {
+        return new ControllerIntroduction(
                 self,
                 controllers,
                 written,
                 configuration.isPresent(),
-                configuration.map(Supplier::get).orElse(GroupConfiguration.NONE),
+                configuration.map(Supplier::get).orElse(QuorumConfiguration.NONE),
                 software);
     }
 
     /** Sets the group that this controller has stored. */
-    public synchronized void wrote(FormedGroup group) {
+    public synchronized void wrote(FormedQuorum group) {
         written = Optional.of(group);
     }
 
@@ -47,7 +47,7 @@ public final class OwnIntroduction {
      *
      * @param newest returns the newest configuration in Raft's log
      */
-    public synchronized void running(Supplier<GroupConfiguration> newest) {
+    public synchronized void running(Supplier<QuorumConfiguration> newest) {
         configuration = Optional.of(newest);
     }
 }

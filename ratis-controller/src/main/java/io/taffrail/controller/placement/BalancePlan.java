@@ -46,7 +46,10 @@ public record BalancePlan(
      * @param atMost maximum number of partitions to change
      */
     public static BalancePlan of(
-            MetadataImage image, Sizes sizes, Predicate<PartitionEntry> mayChange, int atMost) {
+            MetadataImage image,
+            MeasuredSizes sizes,
+            Predicate<PartitionEntry> mayChange,
+            int atMost) {
         return new BalancePlanner(image, sizes).plan(mayChange, atMost);
     }
 }

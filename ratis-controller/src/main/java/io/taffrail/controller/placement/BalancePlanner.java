@@ -19,8 +19,8 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Translator from the cluster to a {@link Balance}, and from that to a plan with its figures and
- * warnings. For one thread and one plan.
+ * Translator from the cluster to a {@link BalancePlanBuilder}, and from that to a plan with its
+ * figures and warnings. For one thread and one plan.
  */
 final class BalancePlanner {
     private static final int NAMED_PARTITIONS = 5;
@@ -39,47 +39,48 @@ final class BalancePlanner {
     }
 
     private final MetadataImage image;
-    private final Sizes sizes;
+    private final MeasuredSizes sizes;
     private final boolean sizesKnown;
-    private final Load cluster = new Load();
-    private final NavigableMap<Integer, Room> rooms = new TreeMap<>();
-    private final Map<Slot, PartitionEntry> partitions = new LinkedHashMap<>();
+    private final ReplicaDistribution cluster = new ReplicaDistribution();
+    private final NavigableMap<Integer, BrokerDiskBudget> rooms = new TreeMap<>();
+    private final Map<PlannedPartition, PartitionEntry> partitions = new LinkedHashMap<>();
     private final Map<Obstacle, List<PartitionEntry>> leftOut = new TreeMap<>();
 
-    BalancePlanner(MetadataImage image, Sizes sizes) {
+    BalancePlanner(MetadataImage image, MeasuredSizes sizes) {
         this.image = image;
         this.sizes = sizes;
-        this.sizesKnown = !sizes.equals(Sizes.NONE);
+        this.sizesKnown = !sizes.equals(MeasuredSizes.NONE);
     }
 
     BalancePlan plan(Predicate<PartitionEntry> mayChange, int atMost) {
         for (BrokerEntry broker : image.brokers()) {
             if (broker.active()
                     && !broker.decommissioning()
-                    && new BrokerLoad(broker).hasDirectory()) {
+                    && new PlacementLoad(broker).hasDirectory()) {
                 rooms.put(
                         broker.brokerId(),
-                        new Room(
+                        new BrokerDiskBudget(
                                 broker, Optional.ofNullable(sizes.disks().get(broker.brokerId()))));
             }
         }
         for (TopicId topicId : image.topicIdsByName().values()) {
-            Load topic = new Load();
+            ReplicaDistribution topic = new ReplicaDistribution();
             image.topic(topicId)
                     .orElseThrow()
                     .partitions()
                     .forEach(each -> count(each, topic, mayChange.test(each)));
         }
-        Balance balance =
-                new Balance(new Racks(image), cluster, rooms, List.copyOf(partitions.keySet()));
-        Balancing balancing = new Balancing(balance, sizesKnown);
+        BalancePlanBuilder balance =
+                new BalancePlanBuilder(
+                        new BrokerRacks(image), cluster, rooms, List.copyOf(partitions.keySet()));
+        BalancerPipeline balancing = new BalancerPipeline(balance, sizesKnown);
         balancing.run();
 
-        List<Slot> changed =
+        List<PlannedPartition> changed =
                 balance.slots().stream()
                         .filter(slot -> !slot.brokerIds().equals(slot.original()))
                         .toList();
-        List<Slot> chosen = mostUrgent(changed, atMost);
+        List<PlannedPartition> chosen = mostUrgent(changed, atMost);
         List<String> warnings = warnings(balance);
         if (balancing.countsGaveWay() && !chosen.isEmpty()) {
             warnings.add(
@@ -97,7 +98,7 @@ final class BalancePlanner {
                 warnings);
     }
 
-    private void count(PartitionEntry partition, Load topic, boolean selected) {
+    private void count(PartitionEntry partition, ReplicaDistribution topic, boolean selected) {
         long bytes = sizes.of(partition).orElse(0);
         List<Integer> target = partition.target();
         // A topic that had to make up for the bytes of the others would not be spread itself.
@@ -114,7 +115,7 @@ final class BalancePlanner {
         if (obstacle.isPresent()) {
             leftOut.computeIfAbsent(obstacle.get(), key -> new ArrayList<>()).add(partition);
         } else if (selected) {
-            partitions.put(new Slot(topic, cluster, target, bytes), partition);
+            partitions.put(new PlannedPartition(topic, cluster, target, bytes), partition);
         }
     }
 
@@ -138,8 +139,8 @@ final class BalancePlanner {
     }
 
     /** Prefers changes that free a full broker, then large ones. Keeps their order. */
-    private List<Slot> mostUrgent(List<Slot> changed, int atMost) {
-        Set<Slot> urgent =
+    private List<PlannedPartition> mostUrgent(List<PlannedPartition> changed, int atMost) {
+        Set<PlannedPartition> urgent =
                 changed.stream()
                         .sorted(
                                 Comparator.comparing(this::leavesFullBroker)
@@ -151,23 +152,23 @@ final class BalancePlanner {
         return changed.stream().filter(urgent::contains).toList();
     }
 
-    private boolean leavesFullBroker(Slot slot) {
+    private boolean leavesFullBroker(PlannedPartition slot) {
         return slot.original().stream()
                 .anyMatch(id -> !slot.isOn(id) && image.broker(id).orElseThrow().readOnly());
     }
 
-    private BalancePlan.Assignment assignment(Slot slot) {
+    private BalancePlan.Assignment assignment(PlannedPartition slot) {
         PartitionEntry partition = partitions.get(slot);
         return new BalancePlan.Assignment(
                 partition.topicId(), partition.partition(), slot.brokerIds());
     }
 
-    private List<BalancePlan.BrokerBytes> brokerBytes(List<Slot> chosen) {
-        Load before = new Load();
-        Load change = new Load();
-        Load copied = new Load();
+    private List<BalancePlan.BrokerBytes> brokerBytes(List<PlannedPartition> chosen) {
+        ReplicaDistribution before = new ReplicaDistribution();
+        ReplicaDistribution change = new ReplicaDistribution();
+        ReplicaDistribution copied = new ReplicaDistribution();
         image.forEachPartition(each -> before.add(each.target(), sizes.of(each).orElse(0)));
-        for (Slot slot : chosen) {
+        for (PlannedPartition slot : chosen) {
             change.subtract(slot.original(), slot.bytes());
             change.add(slot.brokerIds(), slot.bytes());
             copied.add(slot.added(), slot.bytes());
@@ -183,7 +184,7 @@ final class BalancePlanner {
                 .toList();
     }
 
-    private List<String> warnings(Balance balance) {
+    private List<String> warnings(BalancePlanBuilder balance) {
         List<String> warnings = new ArrayList<>();
         leftOut.forEach((obstacle, all) ->
                 warnings.add(
@@ -191,7 +192,7 @@ final class BalancePlanner {
                                 .formatted(obstacle.text, names(all))));
         double share = balance.ofBrokers(cluster::bytes).getAverage();
         for (int id : balance.brokers()) {
-            Room room = balance.room(id);
+            BrokerDiskBudget room = balance.room(id);
             if (sizesKnown && !sizes.disks().containsKey(id)) {
                 warnings.add(
                         "broker %d did not report its free space: check that it has room"

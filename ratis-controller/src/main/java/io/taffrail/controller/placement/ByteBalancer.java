@@ -23,25 +23,26 @@ final class ByteBalancer {
     /** Most bytes that a step may copy for each byte that it evens out. */
     private static final int MAX_COST = 30;
 
-    private record Step(Slot given, Optional<Slot> returned) {}
+    private record Step(PlannedPartition given, Optional<PlannedPartition> returned) {}
 
-    private final Balance balance;
+    private final BalancePlanBuilder balance;
     private final ByteTolerance tolerance;
-    private final Load load;
+    private final ReplicaDistribution load;
     private final Keep keep;
-    private final Map<Slot, List<Integer>> before;
-    private final Map<Load, Holdings> holdings = new HashMap<>(); // looked up only, never iterated
+    private final Map<PlannedPartition, List<Integer>> before;
+    private final Map<ReplicaDistribution, PartitionsByBroker> holdings =
+            new HashMap<>(); // looked up only, never iterated
 
     /**
      * @param load load of a topic or of the cluster
      * @param before assignments from which the copies are counted
      */
     ByteBalancer(
-            Balance balance,
+            BalancePlanBuilder balance,
             ByteTolerance tolerance,
-            Load load,
+            ReplicaDistribution load,
             Keep keep,
-            Map<Slot, List<Integer>> before) {
+            Map<PlannedPartition, List<Integer>> before) {
         this.balance = balance;
         this.tolerance = tolerance;
         this.load = load;
@@ -59,9 +60,10 @@ final class ByteBalancer {
         }
     }
 
-    private Holdings holdingsOf(Load scope) {
+    private PartitionsByBroker holdingsOf(ReplicaDistribution scope) {
         return holdings.computeIfAbsent(
-                scope, key -> new Holdings(balance.topics().getOrDefault(key, balance.slots())));
+                scope,
+                key -> new PartitionsByBroker(balance.topics().getOrDefault(key, balance.slots())));
     }
 
     private boolean step(int giver, int taker) {
@@ -83,7 +85,7 @@ final class ByteBalancer {
         return step.isPresent();
     }
 
-    private void move(Slot slot, int from, int to) {
+    private void move(PlannedPartition slot, int from, int to) {
         holdingsOf(slot.topic()).moved(slot, from, to);
         if (load != slot.topic()) {
             holdingsOf(load).moved(slot, from, to);
@@ -92,18 +94,18 @@ final class ByteBalancer {
     }
 
     /** Returns the bytes that a move adds to the copies. A planned copy goes elsewhere for free. */
-    private long cost(Slot slot, int from, int to) {
+    private long cost(PlannedPartition slot, int from, int to) {
         List<Integer> holders = before.get(slot);
         return (holders.contains(from) ? slot.bytes() : 0)
                 - (holders.contains(to) ? slot.bytes() : 0);
     }
 
-    private boolean mayBeUneven(Load topic) {
+    private boolean mayBeUneven(ReplicaDistribution topic) {
         return keep == Keep.NO_COUNTS
                 || (keep == Keep.UNIFORM_TOPIC_COUNTS && tolerance.isSkewed(topic));
     }
 
-    private boolean keepsTopic(Slot slot, int from, int to) {
+    private boolean keepsTopic(PlannedPartition slot, int from, int to) {
         return mayBeUneven(slot.topic())
                 || (slot.topic().replicas(from) > slot.topic().replicas(to)
                         && tolerance.keepsTopic(slot.topic(), from, to, slot.bytes()));
@@ -114,7 +116,8 @@ final class ByteBalancer {
         private final int giver;
         private final int taker;
         private final long gapBytes;
-        private final Map<Load, List<Slot>> partners = new HashMap<>(); // never iterated
+        private final Map<ReplicaDistribution, List<PlannedPartition>> partners =
+                new HashMap<>(); // never iterated
         private Optional<Step> best = Optional.empty();
         private double bestWorth;
 
@@ -124,8 +127,8 @@ final class ByteBalancer {
             this.gapBytes = load.bytes(giver) - load.bytes(taker);
         }
 
-        Optional<Step> among(List<Slot> sample) {
-            for (Slot given : sample) {
+        Optional<Step> among(List<PlannedPartition> sample) {
+            for (PlannedPartition given : sample) {
                 consider(given, Optional.empty());
                 partnersIn(given.topic()).forEach(slot -> consider(given, Optional.of(slot)));
                 if (load != given.topic() && keepsTopic(given, giver, taker)) {
@@ -135,7 +138,7 @@ final class ByteBalancer {
             return best;
         }
 
-        private List<Slot> partnersIn(Load scope) {
+        private List<PlannedPartition> partnersIn(ReplicaDistribution scope) {
             return partners.computeIfAbsent(
                     scope,
                     key ->
@@ -143,7 +146,7 @@ final class ByteBalancer {
                                     .next(taker, slot -> balance.mayMove(slot, taker, giver)));
         }
 
-        private void consider(Slot given, Optional<Slot> returned) {
+        private void consider(PlannedPartition given, Optional<PlannedPartition> returned) {
             long shifted = given.bytes() - (returned.isPresent() ? returned.get().bytes() : 0);
             long gain = Math.min(shifted, gapBytes - shifted);
             if (gain <= bestWorth || tolerance.isNegligible(gain)) {
@@ -162,9 +165,10 @@ final class ByteBalancer {
             }
         }
 
-        private boolean isAllowed(Slot given, Optional<Slot> returned, long shifted) {
+        private boolean isAllowed(
+                PlannedPartition given, Optional<PlannedPartition> returned, long shifted) {
             if (returned.isEmpty()) {
-                Load cluster = balance.cluster();
+                ReplicaDistribution cluster = balance.cluster();
                 return (keep != Keep.ALL_COUNTS
                                 || cluster.replicas(giver) > cluster.replicas(taker))
                         && keepsTopic(given, giver, taker);

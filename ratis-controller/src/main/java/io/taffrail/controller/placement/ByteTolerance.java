@@ -12,17 +12,24 @@ final class ByteTolerance {
     /** Difference that is never worth a move. */
     private static final long TRIVIAL_BYTES = 16 << 10;
 
-    private final Balance balance;
+    private final BalancePlanBuilder balance;
     private final long meanBytes;
     private final long negligibleBytes;
-    private final Map<Load, LongSummaryStatistics> sizes = new HashMap<>(); // never iterated
-    private final Map<Load, Long> ofTopics = new HashMap<>(); // looked up only, never iterated
+    private final Map<ReplicaDistribution, LongSummaryStatistics> sizes =
+            new HashMap<>(); // never iterated
+    private final Map<ReplicaDistribution, Long> ofTopics =
+            new HashMap<>(); // looked up only, never iterated
 
-    ByteTolerance(Balance balance) {
+    ByteTolerance(BalancePlanBuilder balance) {
         this.balance = balance;
         this.meanBytes = (long) balance.ofBrokers(balance.cluster()::bytes).getAverage();
         this.negligibleBytes =
-                (long) balance.slots().stream().mapToLong(Slot::bytes).average().orElse(0) / 50;
+                (long)
+                                balance.slots().stream()
+                                        .mapToLong(PlannedPartition::bytes)
+                                        .average()
+                                        .orElse(0)
+                        / 50;
     }
 
     /** Returns a percentage of a broker's mean bytes, or the trivial difference if that is more. */
@@ -47,7 +54,7 @@ final class ByteTolerance {
      * Returns the accepted difference within a topic: a fifth of its mean, or its largest
      * partition.
      */
-    long ofTopic(Load topic) {
+    long ofTopic(ReplicaDistribution topic) {
         return ofTopics.computeIfAbsent(
                 topic,
                 load -> {
@@ -58,16 +65,16 @@ final class ByteTolerance {
     }
 
     /** Returns whether a partition of the topic has more than twice the average size. */
-    boolean isSkewed(Load topic) {
+    boolean isSkewed(ReplicaDistribution topic) {
         return sizesOf(topic).getMax() > 2 * sizesOf(topic).getAverage();
     }
 
-    private LongSummaryStatistics sizesOf(Load topic) {
+    private LongSummaryStatistics sizesOf(ReplicaDistribution topic) {
         return sizes.computeIfAbsent(
                 topic,
                 load ->
                         balance.topics().get(load).stream()
-                                .mapToLong(Slot::bytes)
+                                .mapToLong(PlannedPartition::bytes)
                                 .summaryStatistics());
     }
 
@@ -76,7 +83,7 @@ final class ByteTolerance {
         return bytes <= negligibleBytes;
     }
 
-    boolean keepsTopic(Load topic, int from, int to, long bytes) {
+    boolean keepsTopic(ReplicaDistribution topic, int from, int to, long bytes) {
         return keeps(topic, ofTopic(topic), from, to, bytes);
     }
 
@@ -88,7 +95,7 @@ final class ByteTolerance {
      * Returns whether a shift of bytes brings two brokers closer together, or leaves them close to
      * all.
      */
-    private boolean keeps(Load load, long tolerance, int from, int to, long bytes) {
+    private boolean keeps(ReplicaDistribution load, long tolerance, int from, int to, long bytes) {
         if (bytes < 0) {
             return keeps(load, tolerance, /* from= */ to, /* to= */ from, -bytes);
         }

@@ -19,7 +19,7 @@ public final class DiskShortage {
      * empty if there are none.
      */
     public static Optional<String> of(
-            MetadataImage image, Sizes sizes, List<PartitionEntry> partitions) {
+            MetadataImage image, MeasuredSizes sizes, List<PartitionEntry> partitions) {
         List<String> brokers =
                 image.brokers().stream()
                         .filter(broker -> broker.active() && !broker.decommissioning())
@@ -30,7 +30,7 @@ public final class DiskShortage {
     }
 
     private static Optional<String> describe(
-            BrokerEntry broker, Sizes sizes, List<PartitionEntry> partitions) {
+            BrokerEntry broker, MeasuredSizes sizes, List<PartitionEntry> partitions) {
         int id = broker.brokerId();
         List<PartitionEntry> lacking =
                 partitions.stream()
@@ -38,7 +38,7 @@ public final class DiskShortage {
                                 each.replicaOn(id).isEmpty()
                                         || sizes.pausedCopies(each).contains(id))
                         .toList();
-        Sizes.Disk disk = sizes.disks().get(id);
+        MeasuredSizes.Disk disk = sizes.disks().get(id);
         if (lacking.isEmpty() || disk == null) {
             return Optional.empty();
         }

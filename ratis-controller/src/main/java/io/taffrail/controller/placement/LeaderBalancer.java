@@ -11,49 +11,51 @@ import java.util.Set;
  *
  * @param brokers brokers that may give and take these roles
  */
-record LeaderBalancer(Load cluster, Set<Integer> brokers) {
-    void run(List<Slot> slots) {
-        List<Slot> replicated = slots.stream().filter(slot -> slot.brokerIds().size() > 1).toList();
-        level(replicated, Slot.LEADER, Load::leaders);
-        Slot.grouped(replicated, Slot::leader)
+record LeaderBalancer(ReplicaDistribution cluster, Set<Integer> brokers) {
+    void run(List<PlannedPartition> slots) {
+        List<PlannedPartition> replicated =
+                slots.stream().filter(slot -> slot.brokerIds().size() > 1).toList();
+        level(replicated, PlannedPartition.LEADER, ReplicaDistribution::leaders);
+        PlannedPartition.grouped(replicated, PlannedPartition::leader)
                 .forEach((leader, led) ->
-                        level(led, Slot.HEIR, (load, id) -> load.inherits(id, leader)));
+                        level(led, PlannedPartition.HEIR, (load, id) -> load.inherits(id, leader)));
     }
 
     private interface Count {
-        int of(Load load, int brokerId);
+        int of(ReplicaDistribution load, int brokerId);
     }
 
-    private void level(List<Slot> slots, int position, Count count) {
-        for (List<Slot> own : Slot.grouped(slots, Slot::topic).values()) {
-            Load topic = own.get(0).topic();
-            Chains.level(
+    private void level(List<PlannedPartition> slots, int position, Count count) {
+        for (List<PlannedPartition> own :
+                PlannedPartition.grouped(slots, PlannedPartition::topic).values()) {
+            ReplicaDistribution topic = own.get(0).topic();
+            HandoffChainSearch.level(
                     seats(own, position),
                     id -> count.of(topic, id),
                     LeaderBalancer::later,
                     (seat, id) -> brokers.contains(id));
         }
-        Chains.level(
+        HandoffChainSearch.level(
                 seats(slots, position),
                 id -> count.of(cluster, id),
                 LeaderBalancer::later,
                 (seat, id) -> brokers.contains(id) && hasFewerOfTopic(id, seat, count));
     }
 
-    private List<Seat> seats(List<Slot> slots, int position) {
+    private List<ReplicaPosition> seats(List<PlannedPartition> slots, int position) {
         return slots.stream()
-                .map(slot -> new Seat(slot, position))
+                .map(slot -> new ReplicaPosition(slot, position))
                 .filter(seat -> brokers.contains(seat.holder()))
                 .toList();
     }
 
-    private static List<Integer> later(Seat seat) {
+    private static List<Integer> later(ReplicaPosition seat) {
         List<Integer> all = seat.slot().brokerIds();
         return all.subList(seat.position() + 1, all.size());
     }
 
-    private static boolean hasFewerOfTopic(int brokerId, Seat seat, Count count) {
-        Load topic = seat.slot().topic();
+    private static boolean hasFewerOfTopic(int brokerId, ReplicaPosition seat, Count count) {
+        ReplicaDistribution topic = seat.slot().topic();
         return count.of(topic, brokerId) < count.of(topic, seat.holder());
     }
 }

@@ -9,17 +9,17 @@ import java.util.function.ToLongFunction;
  * Balancer that spreads each partition evenly over the racks. Partitions need it if they were
  * created before their brokers had racks, or before a rack was added.
  */
-record RackBalancer(Balance balance) {
+record RackBalancer(BalancePlanBuilder balance) {
 
     void run() {
-        for (Slot slot : balance.slots()) {
+        for (PlannedPartition slot : balance.slots()) {
             while (moveOne(slot)) {
                 // repeat: a rack may have held all replicas
             }
         }
     }
 
-    private boolean moveOne(Slot slot) {
+    private boolean moveOne(PlannedPartition slot) {
         ToLongFunction<Integer> inRack = id -> balance.racks().inRackOf(id, slot.brokerIds());
         Comparator<Integer> load =
                 Comparator.comparingLong(inRack)

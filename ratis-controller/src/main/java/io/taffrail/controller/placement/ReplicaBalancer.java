@@ -10,10 +10,10 @@ import java.util.Optional;
  * their counts differ by at most one: first for each topic, then in total. It chooses sizes that
  * also even out the bytes, so that {@link ByteBalancer} has little left to copy.
  */
-record ReplicaBalancer(Balance balance, Guard guard) {
+record ReplicaBalancer(BalancePlanBuilder balance, Guard guard) {
     /** Further condition for a move. */
     interface Guard {
-        boolean allows(Slot slot, int from, int to);
+        boolean allows(PlannedPartition slot, int from, int to);
     }
 
     void run() {
@@ -21,22 +21,23 @@ record ReplicaBalancer(Balance balance, Guard guard) {
         level(balance.cluster(), balance.slots());
     }
 
-    private void level(Load load, List<Slot> slots) {
-        Holdings holdings = new Holdings(slots);
+    private void level(ReplicaDistribution load, List<PlannedPartition> slots) {
+        PartitionsByBroker holdings = new PartitionsByBroker(slots);
         balance.level(load::replicas, 1, (from, to) -> giveOne(load, holdings, from, to));
     }
 
-    private boolean giveOne(Load load, Holdings holdings, int from, int to) {
+    private boolean giveOne(
+            ReplicaDistribution load, PartitionsByBroker holdings, int from, int to) {
         if (!holdings.mayReach(from, to, balance.racks())) {
             return false;
         }
         long idealBytes =
                 (load.bytes(from) - load.bytes(to)) / (load.replicas(from) - load.replicas(to));
-        Comparator<Slot> best =
-                Comparator.comparing((Slot slot) -> slot.original().contains(from))
+        Comparator<PlannedPartition> best =
+                Comparator.comparing((PlannedPartition slot) -> slot.original().contains(from))
                         .thenComparingLong(slot -> Math.abs(slot.bytes() - idealBytes))
                         .thenComparingInt(slot -> -roleSurplus(slot, from, to));
-        Optional<Slot> chosen =
+        Optional<PlannedPartition> chosen =
                 holdings.choose(
                         from, slot -> mayMove(slot, from, to), sample -> sample.stream().min(best));
         if (chosen.isPresent()) {
@@ -46,15 +47,15 @@ record ReplicaBalancer(Balance balance, Guard guard) {
         return chosen.isPresent();
     }
 
-    private boolean mayMove(Slot slot, int from, int to) {
+    private boolean mayMove(PlannedPartition slot, int from, int to) {
         return slot.topic().replicas(from) > slot.topic().replicas(to)
                 && balance.mayMove(slot, from, to)
                 && guard.allows(slot, from, to);
     }
 
     /** Returns how much more often the giver has the role that would move with the replica. */
-    private static int roleSurplus(Slot slot, int from, int to) {
-        Load topic = slot.topic();
+    private static int roleSurplus(PlannedPartition slot, int from, int to) {
+        ReplicaDistribution topic = slot.topic();
         return slot.leader() == from
                 ? topic.leaders(from) - topic.leaders(to)
                 : topic.inherits(from, slot.leader()) - topic.inherits(to, slot.leader());

@@ -31,40 +31,40 @@ import java.util.stream.IntStream;
  */
 public final class ReplicaPlacer {
 
-    private final NavigableMap<Integer, BrokerLoad> brokers = new TreeMap<>();
-    private final List<BrokerLoad> takers;
-    private final List<BrokerLoad> takersWhenAlive;
+    private final NavigableMap<Integer, PlacementLoad> brokers = new TreeMap<>();
+    private final List<PlacementLoad> takers;
+    private final List<PlacementLoad> takersWhenAlive;
     private final MetadataImage image;
-    private final Sizes sizes;
+    private final MeasuredSizes sizes;
     private Optional<TopicPlacer> byTopic = Optional.empty();
 
     /** Counts the replicas and preferred leaderships that brokers have now. */
     public ReplicaPlacer(MetadataImage image) {
-        this(image, Sizes.NONE);
+        this(image, MeasuredSizes.NONE);
     }
 
     /** Creates a placer whose {@link #replacing} considers disk space. */
-    public ReplicaPlacer(MetadataImage image, Sizes sizes) {
+    public ReplicaPlacer(MetadataImage image, MeasuredSizes sizes) {
         this.sizes = sizes;
         this.image = image;
         for (BrokerEntry broker : image.brokers()) {
-            brokers.put(broker.brokerId(), new BrokerLoad(broker));
+            brokers.put(broker.brokerId(), new PlacementLoad(broker));
         }
         image.forEachPartition(this::count);
-        takers = brokers.values().stream().filter(BrokerLoad::takesReplicas).toList();
+        takers = brokers.values().stream().filter(PlacementLoad::takesReplicas).toList();
         takersWhenAlive =
-                brokers.values().stream().filter(BrokerLoad::takesReplicasWhenAlive).toList();
+                brokers.values().stream().filter(PlacementLoad::takesReplicasWhenAlive).toList();
     }
 
     private void count(PartitionEntry partition) {
         List<ReplicaEntry> replicas = partition.replicas();
         for (ReplicaEntry replica : replicas) {
-            BrokerLoad load = brokers.get(replica.brokerId());
+            PlacementLoad load = brokers.get(replica.brokerId());
             if (load != null) {
                 load.add(replica.directoryId());
             }
         }
-        BrokerLoad first = brokers.get(replicas.get(0).brokerId());
+        PlacementLoad first = brokers.get(replicas.get(0).brokerId());
         if (first != null) {
             first.addPreferredLeader();
         }
@@ -85,7 +85,7 @@ public final class ReplicaPlacer {
      * directory.
      */
     public boolean canHold(int brokerId) {
-        BrokerLoad load = brokers.get(brokerId);
+        PlacementLoad load = brokers.get(brokerId);
         return load != null && load.hasDirectory();
     }
 
@@ -94,7 +94,8 @@ public final class ReplicaPlacer {
      *
      * @param replicationFactor at least 1, and allowed by {@link #canPlace}
      */
-    public List<List<ReplicaPlace>> place(TopicId topicId, int partitions, int replicationFactor) {
+    public List<List<ReplicaLocation>> place(
+            TopicId topicId, int partitions, int replicationFactor) {
         check(
                 partitions == 0 || (replicationFactor >= 1 && canPlace(replicationFactor)),
                 "cannot place %d replicas on %d brokers",
@@ -121,11 +122,11 @@ public final class ReplicaPlacer {
         return byTopic.get();
     }
 
-    private List<ReplicaPlace> placeByTotals(int replicationFactor) {
-        List<BrokerLoad> chosen = new ArrayList<>();
+    private List<ReplicaLocation> placeByTotals(int replicationFactor) {
+        List<PlacementLoad> chosen = new ArrayList<>();
         Map<String, Integer> chosenByRack = new HashMap<>(); // looked up only, never iterated
         for (int i = 0; i < replicationFactor; i++) {
-            BrokerLoad next = next(chosen, chosenByRack);
+            PlacementLoad next = next(chosen, chosenByRack);
             chosen.add(next);
             chosenByRack.merge(next.rack(), 1, Integer::sum);
         }
@@ -134,9 +135,9 @@ public final class ReplicaPlacer {
     }
 
     /** Places one replica on a broker, which must be able to hold it. */
-    public ReplicaPlace add(int brokerId) {
-        BrokerLoad load = brokers.get(brokerId);
-        ReplicaPlace place = new ReplicaPlace(brokerId, load.nextDirectory());
+    public ReplicaLocation add(int brokerId) {
+        PlacementLoad load = brokers.get(brokerId);
+        ReplicaLocation place = new ReplicaLocation(brokerId, load.nextDirectory());
         load.add(place.directoryId());
         return place;
     }
@@ -157,7 +158,7 @@ public final class ReplicaPlacer {
     private Optional<Integer> successor(Collection<Integer> present, int leaving) {
         Map<String, Integer> staying = new HashMap<>(); // looked up only, never iterated
         for (int brokerId : present) {
-            BrokerLoad load = brokers.get(brokerId);
+            PlacementLoad load = brokers.get(brokerId);
             if (load != null && brokerId != leaving) {
                 staying.merge(load.rack(), 1, Integer::sum);
             }
@@ -165,45 +166,45 @@ public final class ReplicaPlacer {
         return takers.stream() // sorted by id, so the lowest wins among equals
                 .filter(load -> !present.contains(load.brokerId()))
                 .min(
-                        Comparator.comparingInt(
-                                        (BrokerLoad load) -> staying.getOrDefault(load.rack(), 0))
-                                .thenComparingInt(BrokerLoad::replicas))
-                .map(BrokerLoad::brokerId);
+                        Comparator.comparingInt((PlacementLoad load) ->
+                                        staying.getOrDefault(load.rack(), 0))
+                                .thenComparingInt(PlacementLoad::replicas))
+                .map(PlacementLoad::brokerId);
     }
 
     /**
      * Places a partition on the given brokers, in their order. Each must be able to hold a replica.
      */
-    public List<ReplicaPlace> placeOn(List<Integer> brokerIds) {
+    public List<ReplicaLocation> placeOn(List<Integer> brokerIds) {
         return occupy(brokerIds.stream().map(brokers::get).toList());
     }
 
-    private BrokerLoad next(List<BrokerLoad> chosen, Map<String, Integer> chosenByRack) {
+    private PlacementLoad next(List<PlacementLoad> chosen, Map<String, Integer> chosenByRack) {
         int sign = chosen.isEmpty() ? 1 : -1;
-        Comparator<BrokerLoad> order =
+        Comparator<PlacementLoad> order =
                 Comparator.comparingInt(
-                                (BrokerLoad load) -> chosenByRack.getOrDefault(load.rack(), 0))
-                        .thenComparingInt(BrokerLoad::replicas)
+                                (PlacementLoad load) -> chosenByRack.getOrDefault(load.rack(), 0))
+                        .thenComparingInt(PlacementLoad::replicas)
                         .thenComparingInt(load -> sign * load.preferredLeaders());
-        List<BrokerLoad> candidates = chosen.size() < takers.size() ? takers : takersWhenAlive;
+        List<PlacementLoad> candidates = chosen.size() < takers.size() ? takers : takersWhenAlive;
         return candidates.stream() // sorted by id, so the lowest wins among equals
                 .filter(load -> !chosen.contains(load))
                 .min(order)
                 .orElseThrow();
     }
 
-    private static void leaderFirst(List<BrokerLoad> chosen) {
-        BrokerLoad leader =
+    private static void leaderFirst(List<PlacementLoad> chosen) {
+        PlacementLoad leader =
                 chosen.stream()
-                        .min(Comparator.comparingInt(BrokerLoad::preferredLeaders))
+                        .min(Comparator.comparingInt(PlacementLoad::preferredLeaders))
                         .orElseThrow();
         chosen.remove(leader);
         chosen.add(0, leader);
     }
 
-    private List<ReplicaPlace> occupy(List<BrokerLoad> chosen) {
-        List<ReplicaPlace> places = new ArrayList<>();
-        for (BrokerLoad load : chosen) {
+    private List<ReplicaLocation> occupy(List<PlacementLoad> chosen) {
+        List<ReplicaLocation> places = new ArrayList<>();
+        for (PlacementLoad load : chosen) {
             places.add(add(load.brokerId()));
         }
         chosen.get(0).addPreferredLeader();

@@ -41,22 +41,22 @@ final class TopicPlacer {
     private record Drain(TopicId topicId, int brokerId) {}
 
     private final MetadataImage image;
-    private final Racks racks;
-    private final Load cluster = new Load();
-    private final DiskBudget budget;
+    private final BrokerRacks racks;
+    private final ReplicaDistribution cluster = new ReplicaDistribution();
+    private final PlacementDiskBudget budget;
     private final NavigableSet<Integer> takers = new TreeSet<>();
     private final Collection<List<Integer>> takersByRack;
     private final Collection<List<Integer>> takersWhenAliveByRack;
     private final Map<Drain, List<List<Integer>>> drains = new HashMap<>(); // never iterated
 
-    TopicPlacer(MetadataImage image, Sizes sizes) {
-        this.budget = new DiskBudget(sizes, cluster);
+    TopicPlacer(MetadataImage image, MeasuredSizes sizes) {
+        this.budget = new PlacementDiskBudget(sizes, cluster);
         this.image = image;
-        this.racks = new Racks(image);
+        this.racks = new BrokerRacks(image);
         image.forEachPartition(partition -> cluster.add(partition.target(), 0));
         List<Integer> takersWhenAlive = new ArrayList<>();
         for (BrokerEntry broker : image.brokers()) {
-            BrokerLoad load = new BrokerLoad(broker);
+            PlacementLoad load = new PlacementLoad(broker);
             if (load.takesReplicas()) {
                 takers.add(broker.brokerId());
             }
@@ -74,16 +74,16 @@ final class TopicPlacer {
      * @param factor at least 1, and allowed by {@link ReplicaPlacer#canPlace}
      */
     List<List<Integer>> place(TopicId topicId, int partitions, int factor) {
-        Load topic = loadOf(topicId);
-        List<Slot> slots =
-                Stream.generate(() -> new Slot(topic, cluster, List.of(), 0))
+        ReplicaDistribution topic = loadOf(topicId);
+        List<PlannedPartition> slots =
+                Stream.generate(() -> new PlannedPartition(topic, cluster, List.of(), 0))
                         .limit(partitions)
                         .toList();
         int absent = Math.max(0, factor - takers.size());
-        List<Seat> followers = new ArrayList<>();
+        List<ReplicaPosition> followers = new ArrayList<>();
         for (int position = 0; position < factor; position++) {
-            for (Slot slot : slots) {
-                Seat seat = new Seat(slot, position);
+            for (PlannedPartition slot : slots) {
+                ReplicaPosition seat = new ReplicaPosition(slot, position);
                 boolean mayBeDown =
                         slot.brokerIds().stream().filter(id -> !takers.contains(id)).count()
                                 < absent;
@@ -92,7 +92,7 @@ final class TopicPlacer {
                         "no broker is left for replica %d of %d",
                         position,
                         factor);
-                if (position != Slot.LEADER || factor == 1) {
+                if (position != PlannedPartition.LEADER || factor == 1) {
                     followers.add(seat);
                 }
             }
@@ -107,13 +107,14 @@ final class TopicPlacer {
      */
     Optional<List<List<Integer>>> resize(
             TopicId topicId, List<PartitionEntry> partitions, int factor) {
-        Load topic = loadOf(topicId);
-        List<Slot> slots = partitions.stream().map(each -> budget.slot(topic, each)).toList();
+        ReplicaDistribution topic = loadOf(topicId);
+        List<PlannedPartition> slots =
+                partitions.stream().map(each -> budget.slot(topic, each)).toList();
         shrink(topic, slots, partitions, factor);
-        List<Seat> added = new ArrayList<>();
-        for (Slot slot : largestFirst(slots)) {
+        List<ReplicaPosition> added = new ArrayList<>();
+        for (PlannedPartition slot : largestFirst(slots)) {
             while (slot.brokerIds().size() < factor) {
-                Seat seat = new Seat(slot, slot.brokerIds().size());
+                ReplicaPosition seat = new ReplicaPosition(slot, slot.brokerIds().size());
                 if (!fill(seat, takersByRack)) {
                     return Optional.empty();
                 }
@@ -121,20 +122,22 @@ final class TopicPlacer {
             }
         }
         evenOut(topic, added);
-        evenOutBytes(added.stream().map(Seat::slot).distinct().toList());
+        evenOutBytes(added.stream().map(ReplicaPosition::slot).distinct().toList());
         return Optional.of(assignments(slots));
     }
 
     /** Sorts slots so that small partitions do not take the only room for a large one. */
-    private static List<Slot> largestFirst(List<Slot> slots) {
-        return slots.stream().sorted(Comparator.comparingLong(Slot::bytes).reversed()).toList();
+    private static List<PlannedPartition> largestFirst(List<PlannedPartition> slots) {
+        return slots.stream()
+                .sorted(Comparator.comparingLong(PlannedPartition::bytes).reversed())
+                .toList();
     }
 
     /** Exchanges the added replicas of these partitions until their bytes are even. */
-    private void evenOutBytes(List<Slot> grown) {
-        NavigableMap<Integer, Room> rooms = new TreeMap<>();
+    private void evenOutBytes(List<PlannedPartition> grown) {
+        NavigableMap<Integer, BrokerDiskBudget> rooms = new TreeMap<>();
         takers.forEach(id -> rooms.put(id, budget.room(image.broker(id).orElseThrow())));
-        Balance balance = new Balance(racks, cluster, rooms, grown);
+        BalancePlanBuilder balance = new BalancePlanBuilder(racks, cluster, rooms, grown);
         ByteTolerance tolerance = new ByteTolerance(balance);
         new ByteBalancer(
                         balance,
@@ -161,21 +164,21 @@ final class TopicPlacer {
      * Plans all partitions of the topic together, although a decision may move only some of them.
      */
     private List<List<Integer>> plan(Drain drain) {
-        Load topic = loadOf(drain.topicId());
-        List<Slot> slots = new ArrayList<>();
-        List<Slot> toMove = new ArrayList<>();
+        ReplicaDistribution topic = loadOf(drain.topicId());
+        List<PlannedPartition> slots = new ArrayList<>();
+        List<PlannedPartition> toMove = new ArrayList<>();
         int from = drain.brokerId();
         for (PartitionEntry each : image.topic(drain.topicId()).orElseThrow().partitions()) {
-            Slot slot = budget.slot(topic, each);
+            PlannedPartition slot = budget.slot(topic, each);
             slots.add(slot);
             // A target that is given up keeps its other replicas, so they need no room elsewhere.
             if (slot.isOn(from) && (leaves(from) || each.adding().contains(from))) {
                 toMove.add(slot);
             }
         }
-        List<Seat> replaced = new ArrayList<>();
-        for (Slot slot : largestFirst(toMove)) {
-            Seat seat = new Seat(slot, slot.brokerIds().indexOf(from));
+        List<ReplicaPosition> replaced = new ArrayList<>();
+        for (PlannedPartition slot : largestFirst(toMove)) {
+            ReplicaPosition seat = new ReplicaPosition(slot, slot.brokerIds().indexOf(from));
             if (fill(seat, takersByRack)) {
                 replaced.add(seat);
             }
@@ -188,24 +191,24 @@ final class TopicPlacer {
         return image.broker(brokerId).filter(BrokerEntry::decommissioning).isPresent();
     }
 
-    private Load loadOf(TopicId topicId) {
-        Load topic = new Load();
+    private ReplicaDistribution loadOf(TopicId topicId) {
+        ReplicaDistribution topic = new ReplicaDistribution();
         image.topic(topicId).stream()
                 .flatMap(found -> found.partitions().stream())
                 .forEach(each -> topic.add(each.target(), 0));
         return topic;
     }
 
-    private static List<List<Integer>> assignments(List<Slot> slots) {
-        return slots.stream().map(Slot::brokerIds).toList();
+    private static List<List<Integer>> assignments(List<PlannedPartition> slots) {
+        return slots.stream().map(PlannedPartition::brokerIds).toList();
     }
 
     /**
      * Gives a seat to the best candidate, and to the lowest id among equals. Returns false if all
      * have the partition or lack the room.
      */
-    private boolean fill(Seat seat, Collection<List<Integer>> candidatesByRack) {
-        Slot slot = seat.slot();
+    private boolean fill(ReplicaPosition seat, Collection<List<Integer>> candidatesByRack) {
+        PlannedPartition slot = seat.slot();
         List<Integer> staying = stayingBeside(seat);
         long[] best = {Integer.MAX_VALUE};
         for (List<Integer> rack : candidatesByRack) {
@@ -238,7 +241,7 @@ final class TopicPlacer {
     /**
      * Returns the other brokers of a seat's partition, without those that are being decommissioned.
      */
-    private List<Integer> stayingBeside(Seat seat) {
+    private List<Integer> stayingBeside(ReplicaPosition seat) {
         List<Integer> all = seat.slot().brokerIds();
         return all.stream()
                 .filter(id -> all.indexOf(id) != seat.position() && !leaves(id))
@@ -246,10 +249,10 @@ final class TopicPlacer {
     }
 
     /** Returns how often a broker has the role that comes with a seat. */
-    private static int inRole(Load load, Seat seat, int brokerId) {
+    private static int inRole(ReplicaDistribution load, ReplicaPosition seat, int brokerId) {
         return switch (seat.position()) {
-            case Slot.LEADER -> load.leaders(brokerId);
-            case Slot.HEIR -> load.inherits(brokerId, seat.slot().leader());
+            case PlannedPartition.LEADER -> load.leaders(brokerId);
+            case PlannedPartition.HEIR -> load.inherits(brokerId, seat.slot().leader());
             default -> 0;
         };
     }
@@ -258,23 +261,27 @@ final class TopicPlacer {
      * Corrects the choices of {@link #fill}, which sees one partition at a time. For example, the
      * last partitions may all be on the emptiest broker already.
      */
-    private void evenOut(Load topic, List<Seat> filled) {
+    private void evenOut(ReplicaDistribution topic, List<ReplicaPosition> filled) {
         levelReplicas(
                 topic,
                 filled,
                 (seat, id) ->
                         !seat.slot().original().contains(id) && budget.fitsWell(seat.slot(), id));
         new LeaderBalancer(cluster, takers)
-                .run(filled.stream().map(Seat::slot).distinct().toList());
+                .run(filled.stream().map(ReplicaPosition::slot).distinct().toList());
     }
 
     /**
      * Evens out the topic's replicas, if possible without harm to leaders and heirs, and then the
      * total.
      */
-    private void levelReplicas(Load topic, List<Seat> open, BiPredicate<Seat, Integer> eligible) {
-        List<Seat> seats = open.stream().filter(seat -> takers.contains(seat.holder())).toList();
-        BiPredicate<Seat, Integer> harmless =
+    private void levelReplicas(
+            ReplicaDistribution topic,
+            List<ReplicaPosition> open,
+            BiPredicate<ReplicaPosition, Integer> eligible) {
+        List<ReplicaPosition> seats =
+                open.stream().filter(seat -> takers.contains(seat.holder())).toList();
+        BiPredicate<ReplicaPosition, Integer> harmless =
                 eligible.and((seat, id) -> keepsRoles(topic, seat, id));
         level(seats, topic, harmless.and((seat, id) -> keepsRoles(cluster, seat, id)));
         level(seats, topic, harmless);
@@ -286,16 +293,19 @@ final class TopicPlacer {
                 harmless.and((seat, id) -> topic.replicas(id) < topic.replicas(seat.holder())));
     }
 
-    private static boolean keepsRoles(Load load, Seat seat, int taker) {
-        return seat.position() > Slot.HEIR
+    private static boolean keepsRoles(ReplicaDistribution load, ReplicaPosition seat, int taker) {
+        return seat.position() > PlannedPartition.HEIR
                 || inRole(load, seat, taker) < inRole(load, seat, seat.holder());
     }
 
-    private void level(List<Seat> seats, Load load, BiPredicate<Seat, Integer> allowed) {
+    private void level(
+            List<ReplicaPosition> seats,
+            ReplicaDistribution load,
+            BiPredicate<ReplicaPosition, Integer> allowed) {
         LongSummaryStatistics counts =
                 takers.stream().mapToLong(load::replicas).summaryStatistics();
         if (!seats.isEmpty() && counts.getMax() - counts.getMin() > 1) {
-            Chains.level(
+            HandoffChainSearch.level(
                     seats,
                     load::replicas,
                     this::inEqualOrBetterRacks,
@@ -303,7 +313,7 @@ final class TopicPlacer {
         }
     }
 
-    private List<Integer> inEqualOrBetterRacks(Seat seat) {
+    private List<Integer> inEqualOrBetterRacks(ReplicaPosition seat) {
         List<Integer> staying = stayingBeside(seat);
         int inRack = racks.inRackOf(seat.holder(), staying);
         List<Integer> candidates = new ArrayList<>();
@@ -319,18 +329,22 @@ final class TopicPlacer {
      * Removes the replicas above the factor, and chooses among those in sync so that the rest is
      * even.
      */
-    private void shrink(Load topic, List<Slot> slots, List<PartitionEntry> partitions, int factor) {
-        Map<Seat, List<Integer>> alternatives = new LinkedHashMap<>();
+    private void shrink(
+            ReplicaDistribution topic,
+            List<PlannedPartition> slots,
+            List<PartitionEntry> partitions,
+            int factor) {
+        Map<ReplicaPosition, List<Integer>> alternatives = new LinkedHashMap<>();
         for (int i = 0; i < slots.size(); i++) {
-            Slot slot = slots.get(i);
+            PlannedPartition slot = slots.get(i);
             PartitionEntry partition = partitions.get(i);
             while (slot.brokerIds().size() > factor) {
                 dropOne(slot, partition);
             }
             List<Integer> inSync =
                     slot.original().stream().filter(partition.isr()::contains).toList();
-            IntStream.range(Slot.HEIR, slot.brokerIds().size())
-                    .mapToObj(position -> new Seat(slot, position))
+            IntStream.range(PlannedPartition.HEIR, slot.brokerIds().size())
+                    .mapToObj(position -> new ReplicaPosition(slot, position))
                     .filter(seat ->
                             slot.original().size() > factor && !partition.isLedBy(seat.holder()))
                     .forEach(seat -> alternatives.put(seat, inSync));
@@ -346,7 +360,7 @@ final class TopicPlacer {
      * then one that is not in sync, then one that does not lead, then one on a rack with other
      * replicas, then the last.
      */
-    private void dropOne(Slot slot, PartitionEntry partition) {
+    private void dropOne(PlannedPartition slot, PartitionEntry partition) {
         Comparator<Integer> leastNeeded =
                 Comparator.comparing((Integer id) -> !leaves(id))
                         .thenComparing(id -> partition.isr().contains(id))

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.quorum;
 
-import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.model.HostPort;
 import java.util.List;
 import java.util.Optional;
@@ -66,12 +66,12 @@ public interface Quorum {
     /**
      * Appends a command to the log. Completes once it is committed and applied here. Fails with a
      * {@link NotActiveException} if this member does not lead or loses leadership meanwhile. In the
-     * second case the command may still be committed later. Fails with a {@link TooLargeException}
-     * if the command is too large for every member.
+     * second case the command may still be committed later. Fails with a {@link
+     * CommandTooLargeException} if the command is too large for every member.
      *
      * @param timeMs this node's clock, stored with the command
      */
-    CompletableFuture<Applied> submit(Command command, long timeMs);
+    CompletableFuture<AppliedCommand> submit(MetadataCommand command, long timeMs);
 
     /**
      * Proves that this member leads. Completes once a majority has confirmed it after this call.
@@ -81,6 +81,6 @@ public interface Quorum {
      * @param timeMs this node's clock, needed if the proof is an entry in the log
      */
     default CompletableFuture<?> proveMajority(long timeMs) {
-        return submit(new Command.ProveMajority(), timeMs);
+        return submit(new MetadataCommand.ProveMajority(), timeMs);
     }
 }

@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  * @param sinceContactMs time since the leader's last contact with it; empty for the leader itself
  */
 public record QuorumMember(
-        PeerName name,
+        RaftPeerName name,
         String raftAddress,
         String apiAddress,
         boolean voter,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.ratis;
 
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.quorum.RaftPeerName;
 import java.io.IOException;
 import java.util.Optional;
 import org.apache.ratis.proto.RaftProtos.AppendEntriesRequestProto;
@@ -31,7 +31,7 @@ final class AddresseeCheck implements ServerInterceptor {
     private final ByteString fencedSelf;
     private final FormatFence fence;
 
-    AddresseeCheck(PeerName self, FormatFence fence) {
+    AddresseeCheck(RaftPeerName self, FormatFence fence) {
         this.self = ByteString.copyFromUtf8(self.toString());
         this.fencedSelf = FormatFence.fenced(this.self);
         this.fence = fence;

@@ -4,7 +4,7 @@ package io.taffrail.controller.ratis;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.taffrail.api.internal.v1.ControllerCommand;
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.model.BrokenInvariantException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
@@ -14,9 +14,9 @@ final class CommandCodec {
     private CommandCodec() {}
 
     /** Command with the time at which a controller proposed it. */
-    record Stamped(Command command, long timeMs) {}
+    record Stamped(MetadataCommand command, long timeMs) {}
 
-    static ByteString encode(Command command, long timeMs) {
+    static ByteString encode(MetadataCommand command, long timeMs) {
         ControllerCommand.Builder entry = ControllerCommand.newBuilder().setTimeMs(timeMs);
         CommandTable.of(command).write(command, entry);
         return entry.build().toByteString();

@@ -12,7 +12,7 @@ import io.taffrail.api.internal.v1.NodeSoftware;
 import io.taffrail.api.internal.v1.ProveMajorityCommand;
 import io.taffrail.api.internal.v1.ReplaceDiskCommand;
 import io.taffrail.api.internal.v1.UnregisterBrokerCommand;
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.MetadataCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -21,16 +21,17 @@ import java.util.function.Function;
 
 /**
  * Table of all commands, with the message of each in an entry of the controllers' log. {@code
- * CommandTableTest} compares it with {@link Command} and {@link ControllerCommand}. Thread-safe.
+ * CommandTableTest} compares it with {@link MetadataCommand} and {@link ControllerCommand}.
+ * Thread-safe.
  */
 final class CommandTable {
     /** Codec of one command. */
-    record Row<C extends Command>(
+    record Row<C extends MetadataCommand>(
             Class<C> command,
             CommandCase field,
             BiConsumer<ControllerCommand.Builder, C> writer,
-            Function<ControllerCommand, Command> reader) {
-        void write(Command value, ControllerCommand.Builder entry) {
+            Function<ControllerCommand, MetadataCommand> reader) {
+        void write(MetadataCommand value, ControllerCommand.Builder entry) {
             writer.accept(entry, command.cast(value));
         }
     }
@@ -39,161 +40,175 @@ final class CommandTable {
 
     static {
         add(
-                Command.RegisterBroker.class,
+                MetadataCommand.RegisterBroker.class,
                 CommandCase.REGISTER_BROKER,
-                (entry, command) -> entry.setRegisterBroker(BrokerCommands.toProto(command)),
-                entry -> BrokerCommands.toModel(entry.getRegisterBroker()));
+                (entry, command) ->
+                        entry.setRegisterBroker(BrokerCommandTranslator.toProto(command)),
+                entry -> BrokerCommandTranslator.toModel(entry.getRegisterBroker()));
         add(
-                Command.FenceBroker.class,
+                MetadataCommand.FenceBroker.class,
                 CommandCase.FENCE_BROKER,
-                (entry, command) -> entry.setFenceBroker(BrokerCommands.toProto(command)),
-                entry -> BrokerCommands.toModel(entry.getFenceBroker()));
+                (entry, command) -> entry.setFenceBroker(BrokerCommandTranslator.toProto(command)),
+                entry -> BrokerCommandTranslator.toModel(entry.getFenceBroker()));
         add(
-                Command.UnfenceBroker.class,
+                MetadataCommand.UnfenceBroker.class,
                 CommandCase.UNFENCE_BROKER,
-                (entry, command) -> entry.setUnfenceBroker(BrokerCommands.toProto(command)),
-                entry -> BrokerCommands.toModel(entry.getUnfenceBroker()));
+                (entry, command) ->
+                        entry.setUnfenceBroker(BrokerCommandTranslator.toProto(command)),
+                entry -> BrokerCommandTranslator.toModel(entry.getUnfenceBroker()));
         add(
-                Command.BeginControlledShutdown.class,
+                MetadataCommand.BeginControlledShutdown.class,
                 CommandCase.BEGIN_CONTROLLED_SHUTDOWN,
                 (entry, command) ->
-                        entry.setBeginControlledShutdown(BrokerCommands.toProto(command)),
-                entry -> BrokerCommands.toModel(entry.getBeginControlledShutdown()));
+                        entry.setBeginControlledShutdown(BrokerCommandTranslator.toProto(command)),
+                entry -> BrokerCommandTranslator.toModel(entry.getBeginControlledShutdown()));
         add(
-                Command.UnregisterBroker.class,
+                MetadataCommand.UnregisterBroker.class,
                 CommandCase.UNREGISTER_BROKER,
                 (entry, command) ->
                         entry.setUnregisterBroker(
                                 UnregisterBrokerCommand.newBuilder()
                                         .setBrokerId(command.brokerId())),
-                entry -> new Command.UnregisterBroker(entry.getUnregisterBroker().getBrokerId()));
+                entry ->
+                        new MetadataCommand.UnregisterBroker(
+                                entry.getUnregisterBroker().getBrokerId()));
         add(
-                Command.ChangeBrokerState.class,
+                MetadataCommand.ChangeBrokerState.class,
                 CommandCase.CHANGE_BROKER_STATE,
-                (entry, command) -> entry.setChangeBrokerState(BrokerCommands.toProto(command)),
-                entry -> BrokerCommands.toModel(entry.getChangeBrokerState()));
+                (entry, command) ->
+                        entry.setChangeBrokerState(BrokerCommandTranslator.toProto(command)),
+                entry -> BrokerCommandTranslator.toModel(entry.getChangeBrokerState()));
         add(
-                Command.CreateTopic.class,
+                MetadataCommand.CreateTopic.class,
                 CommandCase.CREATE_TOPIC,
-                (entry, command) -> entry.setCreateTopic(TopicCommands.toProto(command)),
-                entry -> TopicCommands.toModel(entry.getCreateTopic()));
+                (entry, command) -> entry.setCreateTopic(TopicCommandTranslator.toProto(command)),
+                entry -> TopicCommandTranslator.toModel(entry.getCreateTopic()));
         add(
-                Command.DeleteTopic.class,
+                MetadataCommand.DeleteTopic.class,
                 CommandCase.DELETE_TOPIC,
-                (entry, command) -> entry.setDeleteTopic(TopicCommands.toProto(command)),
-                entry -> TopicCommands.toModel(entry.getDeleteTopic()));
+                (entry, command) -> entry.setDeleteTopic(TopicCommandTranslator.toProto(command)),
+                entry -> TopicCommandTranslator.toModel(entry.getDeleteTopic()));
         add(
-                Command.CreatePartitions.class,
+                MetadataCommand.CreatePartitions.class,
                 CommandCase.CREATE_PARTITIONS,
-                (entry, command) -> entry.setCreatePartitions(TopicCommands.toProto(command)),
-                entry -> TopicCommands.toModel(entry.getCreatePartitions()));
+                (entry, command) ->
+                        entry.setCreatePartitions(TopicCommandTranslator.toProto(command)),
+                entry -> TopicCommandTranslator.toModel(entry.getCreatePartitions()));
         add(
-                Command.AlterConfig.class,
+                MetadataCommand.AlterConfig.class,
                 CommandCase.ALTER_CONFIG,
-                (entry, command) -> entry.setAlterConfig(TopicCommands.toProto(command)),
-                entry -> TopicCommands.toModel(entry.getAlterConfig()));
+                (entry, command) -> entry.setAlterConfig(TopicCommandTranslator.toProto(command)),
+                entry -> TopicCommandTranslator.toModel(entry.getAlterConfig()));
         add(
-                Command.AlterPartition.class,
+                MetadataCommand.AlterPartition.class,
                 CommandCase.ALTER_PARTITION,
-                (entry, command) -> entry.setAlterPartition(PartitionCommands.toProto(command)),
-                entry -> PartitionCommands.toModel(entry.getAlterPartition()));
+                (entry, command) ->
+                        entry.setAlterPartition(PartitionCommandTranslator.toProto(command)),
+                entry -> PartitionCommandTranslator.toModel(entry.getAlterPartition()));
         add(
-                Command.ReportReplica.class,
+                MetadataCommand.ReportReplica.class,
                 CommandCase.REPORT_REPLICA,
-                (entry, command) -> entry.setReportReplica(PartitionCommands.toProto(command)),
-                entry -> PartitionCommands.toModel(entry.getReportReplica()));
+                (entry, command) ->
+                        entry.setReportReplica(PartitionCommandTranslator.toProto(command)),
+                entry -> PartitionCommandTranslator.toModel(entry.getReportReplica()));
         add(
-                Command.AllocateProducerIds.class,
+                MetadataCommand.AllocateProducerIds.class,
                 CommandCase.ALLOCATE_PRODUCER_IDS,
                 (entry, command) ->
                         entry.setAllocateProducerIds(
                                 AllocateProducerIdsCommand.newBuilder().setCount(command.count())),
                 entry ->
-                        new Command.AllocateProducerIds(entry.getAllocateProducerIds().getCount()));
+                        new MetadataCommand.AllocateProducerIds(
+                                entry.getAllocateProducerIds().getCount()));
         add(
-                Command.AdoptTopicDefaults.class,
+                MetadataCommand.AdoptTopicDefaults.class,
                 CommandCase.ADOPT_TOPIC_DEFAULTS,
-                (entry, command) -> entry.setAdoptTopicDefaults(TopicCommands.toProto(command)),
+                (entry, command) ->
+                        entry.setAdoptTopicDefaults(TopicCommandTranslator.toProto(command)),
                 entry ->
-                        Command.AdoptTopicDefaults.of(
+                        MetadataCommand.AdoptTopicDefaults.of(
                                 entry.getAdoptTopicDefaults().getConfigsMap()));
         add(
-                Command.ProveMajority.class,
+                MetadataCommand.ProveMajority.class,
                 CommandCase.PROVE_MAJORITY,
                 (entry, command) -> entry.setProveMajority(ProveMajorityCommand.newBuilder()),
-                entry -> new Command.ProveMajority());
+                entry -> new MetadataCommand.ProveMajority());
         add(
-                Command.ReassignPartitions.class,
+                MetadataCommand.ReassignPartitions.class,
                 CommandCase.REASSIGN_PARTITIONS,
-                (entry, command) -> entry.setReassignPartitions(MoveCommands.toProto(command)),
-                entry -> MoveCommands.toModel(entry.getReassignPartitions()));
+                (entry, command) ->
+                        entry.setReassignPartitions(MoveCommandTranslator.toProto(command)),
+                entry -> MoveCommandTranslator.toModel(entry.getReassignPartitions()));
         add(
-                Command.ElectLeaders.class,
+                MetadataCommand.ElectLeaders.class,
                 CommandCase.ELECT_LEADERS,
-                (entry, command) -> entry.setElectLeaders(MoveCommands.toProto(command)),
-                entry -> MoveCommands.toModel(entry.getElectLeaders()));
+                (entry, command) -> entry.setElectLeaders(MoveCommandTranslator.toProto(command)),
+                entry -> MoveCommandTranslator.toModel(entry.getElectLeaders()));
         add(
-                Command.AcceptLoss.class,
+                MetadataCommand.AcceptLoss.class,
                 CommandCase.ACCEPT_LOSS,
-                (entry, command) -> entry.setAcceptLoss(MoveCommands.toProto(command)),
-                entry -> MoveCommands.toModel(entry.getAcceptLoss()));
+                (entry, command) -> entry.setAcceptLoss(MoveCommandTranslator.toProto(command)),
+                entry -> MoveCommandTranslator.toModel(entry.getAcceptLoss()));
         add(
-                Command.DecommissionBroker.class,
+                MetadataCommand.DecommissionBroker.class,
                 CommandCase.DECOMMISSION_BROKER,
-                (entry, command) -> entry.setDecommissionBroker(MoveCommands.toProto(command)),
-                entry -> MoveCommands.toModel(entry.getDecommissionBroker()));
+                (entry, command) ->
+                        entry.setDecommissionBroker(MoveCommandTranslator.toProto(command)),
+                entry -> MoveCommandTranslator.toModel(entry.getDecommissionBroker()));
         add(
-                Command.DrainBroker.class,
+                MetadataCommand.DrainBroker.class,
                 CommandCase.DRAIN_BROKER,
-                (entry, command) -> entry.setDrainBroker(MoveCommands.toProto(command)),
-                entry -> MoveCommands.toModel(entry.getDrainBroker()));
+                (entry, command) -> entry.setDrainBroker(MoveCommandTranslator.toProto(command)),
+                entry -> MoveCommandTranslator.toModel(entry.getDrainBroker()));
         add(
-                Command.ReplaceDisk.class,
+                MetadataCommand.ReplaceDisk.class,
                 CommandCase.REPLACE_DISK,
                 (entry, command) ->
                         entry.setReplaceDisk(
                                 ReplaceDiskCommand.newBuilder().setBrokerId(command.brokerId())),
-                entry -> new Command.ReplaceDisk(entry.getReplaceDisk().getBrokerId()));
+                entry -> new MetadataCommand.ReplaceDisk(entry.getReplaceDisk().getBrokerId()));
         add(
-                Command.EndMoveThrottle.class,
+                MetadataCommand.EndMoveThrottle.class,
                 CommandCase.END_MOVE_THROTTLE,
                 (entry, command) -> entry.setEndMoveThrottle(EndMoveThrottleCommand.newBuilder()),
-                entry -> new Command.EndMoveThrottle());
+                entry -> new MetadataCommand.EndMoveThrottle());
         add(
-                Command.GrowTopics.class,
+                MetadataCommand.GrowTopics.class,
                 CommandCase.GROW_TOPICS,
                 (entry, command) -> entry.getGrowTopicsBuilder().setMaxMoves(command.maxMoves()),
-                entry -> new Command.GrowTopics(entry.getGrowTopics().getMaxMoves()));
+                entry -> new MetadataCommand.GrowTopics(entry.getGrowTopics().getMaxMoves()));
         add(
-                Command.FinalizeFeatureLevel.class,
+                MetadataCommand.FinalizeFeatureLevel.class,
                 CommandCase.FINALIZE_FEATURE_LEVEL,
                 (entry, command) -> entry.setFinalizeFeatureLevel(toProto(command)),
                 entry -> toModel(entry.getFinalizeFeatureLevel()));
         add(
-                Command.Migrate.class,
+                MetadataCommand.Migrate.class,
                 CommandCase.MIGRATE,
                 (entry, command) -> entry.setMigrate(MigrateCommand.newBuilder()),
-                entry -> new Command.Migrate());
+                entry -> new MetadataCommand.Migrate());
         add(
-                Command.AlterAccess.class,
+                MetadataCommand.AlterAccess.class,
                 CommandCase.ALTER_ACCESS,
                 (entry, command) ->
                         entry.setAlterAccess(AccessTranslator.toProto(command.change())),
-                entry -> new Command.AlterAccess(AccessTranslator.toModel(entry.getAlterAccess())));
+                entry ->
+                        new MetadataCommand.AlterAccess(
+                                AccessTranslator.toModel(entry.getAlterAccess())));
         add(
-                Command.ChangeTiers.class,
+                MetadataCommand.ChangeTiers.class,
                 CommandCase.TIER,
-                (entry, command) -> entry.setTier(TierCommands.toProto(command.request())),
-                entry -> TierCommands.toModel(entry.getTier()));
+                (entry, command) -> entry.setTier(TierCommandTranslator.toProto(command.request())),
+                entry -> TierCommandTranslator.toModel(entry.getTier()));
     }
 
     private CommandTable() {}
 
-    private static <C extends Command> void add(
+    private static <C extends MetadataCommand> void add(
             Class<C> command,
             CommandCase field,
             BiConsumer<ControllerCommand.Builder, C> writer,
-            Function<ControllerCommand, Command> reader) {
+            Function<ControllerCommand, MetadataCommand> reader) {
         ROWS.add(new Row<>(command, field, writer, reader));
     }
 
@@ -201,7 +216,7 @@ final class CommandTable {
         return List.copyOf(ROWS);
     }
 
-    static Row<?> of(Command command) {
+    static Row<?> of(MetadataCommand command) {
         return ROWS.stream()
                 .filter(row -> row.command().isInstance(command))
                 .findFirst()
@@ -216,10 +231,11 @@ final class CommandTable {
         return ROWS.stream().filter(row -> row.field() == entry.getCommandCase()).findFirst();
     }
 
-    private static FinalizeFeatureLevelCommand toProto(Command.FinalizeFeatureLevel command) {
+    private static FinalizeFeatureLevelCommand toProto(
+            MetadataCommand.FinalizeFeatureLevel command) {
         FinalizeFeatureLevelCommand.Builder proto =
                 FinalizeFeatureLevelCommand.newBuilder().setFeatureLevel(command.featureLevel());
-        for (Command.NodeSoftware controller : command.controllers()) {
+        for (MetadataCommand.NodeSoftware controller : command.controllers()) {
             proto.addControllers(
                     NodeSoftware.newBuilder()
                             .setNodeId(controller.nodeId())
@@ -229,12 +245,12 @@ final class CommandTable {
         return proto.build();
     }
 
-    private static Command toModel(FinalizeFeatureLevelCommand proto) {
-        return new Command.FinalizeFeatureLevel(
+    private static MetadataCommand toModel(FinalizeFeatureLevelCommand proto) {
+        return new MetadataCommand.FinalizeFeatureLevel(
                 proto.getFeatureLevel(),
                 proto.getControllersList().stream()
                         .map(controller ->
-                                new Command.NodeSoftware(
+                                new MetadataCommand.NodeSoftware(
                                         controller.getNodeId(),
                                         controller.getMaxFeatureLevel(),
                                         controller.getVersion()))

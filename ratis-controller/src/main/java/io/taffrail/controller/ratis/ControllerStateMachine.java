@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.ratis;
 
+import io.taffrail.controller.decide.CommandResult;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.decide.Decision;
-import io.taffrail.controller.quorum.Applied;
+import io.taffrail.controller.quorum.AppliedCommand;
 import io.taffrail.controller.quorum.QuorumEvents;
 import io.taffrail.controller.ratis.CommandCodec.Stamped;
 import io.taffrail.model.cluster.MetadataChange;
@@ -160,7 +160,7 @@ final class ControllerStateMachine extends BaseStateMachine {
 
     private void load() throws IOException {
         SingleFileSnapshotInfo snapshot = storage.getLatestSnapshot();
-        Optional<Path> newest = StoredState.newestSnapshot(snapshots);
+        Optional<Path> newest = StoppedControllerState.newestSnapshot(snapshots);
         if (newest.isPresent()
                 && (snapshot == null
                         || !snapshot.getFile().getPath().endsWith(newest.get().getFileName()))) {
@@ -222,10 +222,10 @@ final class ControllerStateMachine extends BaseStateMachine {
     public CompletableFuture<Message> applyTransaction(TransactionContext transaction) {
         LogEntryProto entry = transaction.getLogEntry();
         MetadataVersion version = new MetadataVersion(entry.getTerm(), entry.getIndex());
-        Optional<Applied> applied = decide(state, entry, version);
+        Optional<AppliedCommand> applied = decide(state, entry, version);
         advance(
                 applied.map(made -> made.decision().changes()).orElse(List.of()),
-                applied.map(Applied::after).orElseGet(() -> state.at(version)));
+                applied.map(AppliedCommand::after).orElseGet(() -> state.at(version)));
         updateLastAppliedTermIndex(entry.getTerm(), entry.getIndex());
         // Return the decision only if this member got the request. Ratis keeps replies for a
         // minute, and a replay of the log would fill the memory with them.
@@ -235,7 +235,7 @@ final class ControllerStateMachine extends BaseStateMachine {
     }
 
     /** Decides the command in an entry. Returns empty if the entry changes nothing. */
-    static Optional<Applied> decide(
+    static Optional<AppliedCommand> decide(
             ControllerState state, LogEntryProto entry, MetadataVersion version) {
         try {
             Optional<Stamped> command =
@@ -247,9 +247,10 @@ final class ControllerStateMachine extends BaseStateMachine {
                         version);
                 return Optional.empty();
             }
-            Decision decision =
+            CommandResult decision =
                     state.decide(command.get().command(), version, command.get().timeMs());
-            return Optional.of(new Applied(version, decision, state.after(decision, version)));
+            return Optional.of(
+                    new AppliedCommand(version, decision, state.after(decision, version)));
         } catch (RuntimeException e) {
             log.error("cannot apply entry {} of the controllers' log; skipping it", version, e);
             return Optional.empty();

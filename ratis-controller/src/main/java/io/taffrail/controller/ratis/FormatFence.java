@@ -2,7 +2,7 @@
 package io.taffrail.controller.ratis;
 
 import com.google.common.collect.Iterables;
-import io.taffrail.controller.ClusterHome;
+import io.taffrail.controller.ControllerHost;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import java.io.IOException;
@@ -33,9 +33,9 @@ final class FormatFence {
     private static final int FORMAT = FeatureLevel.MIGRATION;
     private static final ByteString SUFFIX = ByteString.copyFromUtf8("@" + FORMAT);
 
-    private final ClusterHome home;
+    private final ControllerHost home;
 
-    FormatFence(ClusterHome home) {
+    FormatFence(ControllerHost home) {
         this.home = home;
     }
 

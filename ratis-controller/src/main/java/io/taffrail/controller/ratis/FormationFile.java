@@ -2,10 +2,10 @@
 package io.taffrail.controller.ratis;
 
 import io.taffrail.controller.ControllerStartException;
-import io.taffrail.controller.membership.Formation;
-import io.taffrail.controller.membership.Formation.Stage;
-import io.taffrail.controller.membership.GroupPeer;
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.membership.QuorumFormation;
+import io.taffrail.controller.membership.QuorumFormation.Stage;
+import io.taffrail.controller.membership.QuorumVoter;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.FeatureLevel;
 import java.io.IOException;
@@ -34,7 +34,7 @@ final class FormationFile {
 
     private FormationFile() {}
 
-    static void write(Path raftDirectory, Formation formation) throws IOException {
+    static void write(Path raftDirectory, QuorumFormation formation) throws IOException {
         String text =
                 "cluster.id="
                         + formation.clusterId()
@@ -54,12 +54,12 @@ final class FormationFile {
         DurableFiles.replace(raftDirectory.resolve(NAME), text + CHECKSUM + checksum(text) + "\n");
     }
 
-    private static String text(GroupPeer peer) {
+    private static String text(QuorumVoter peer) {
         return peer.name() + " " + peer.raftAddress() + " " + peer.apiAddress();
     }
 
     /** Returns the formation, or empty if there is no such file. */
-    static Optional<Formation> read(Path raftDirectory)
+    static Optional<QuorumFormation> read(Path raftDirectory)
             throws IOException, ControllerStartException {
         Path file = raftDirectory.resolve(NAME);
         if (!Files.exists(file)) {
@@ -81,21 +81,21 @@ final class FormationFile {
         // Stored data: format 1 has no line for the level, and formats 2 to 5 omit level 1.
         String level = properties.getProperty(FEATURE_LEVEL, "" + FeatureLevel.MIN);
         return Optional.of(
-                new Formation(
+                new QuorumFormation(
                         UUID.fromString(properties.getProperty("cluster.id")),
-                        PeerName.parse(properties.getProperty("peer.id")),
+                        RaftPeerName.parse(properties.getProperty("peer.id")),
                         peers(properties.getProperty("peers")),
                         Stage.valueOf(properties.getProperty("stage").toUpperCase(Locale.ROOT)),
                         Integer.parseInt(level)));
     }
 
-    private static List<GroupPeer> peers(String text) {
+    private static List<QuorumVoter> peers(String text) {
         return Arrays.stream(text.split(",", -1))
                 .filter(peer -> !peer.isEmpty())
                 .map(peer -> peer.split(" ", -1))
                 .map(fields ->
-                        new GroupPeer(
-                                PeerName.parse(fields[0]),
+                        new QuorumVoter(
+                                RaftPeerName.parse(fields[0]),
                                 HostPort.parse(fields[1]),
                                 HostPort.parse(fields[2])))
                 .toList();

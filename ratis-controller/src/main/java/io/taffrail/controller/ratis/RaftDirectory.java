@@ -2,10 +2,10 @@
 package io.taffrail.controller.ratis;
 
 import io.taffrail.controller.ControllerStartException;
-import io.taffrail.controller.membership.Formation;
-import io.taffrail.controller.membership.Formation.Stage;
-import io.taffrail.controller.membership.FormationStore;
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.membership.QuorumFormation;
+import io.taffrail.controller.membership.QuorumFormation.Stage;
+import io.taffrail.controller.membership.QuorumFormationStore;
+import io.taffrail.controller.quorum.RaftPeerName;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.Reader;
@@ -29,7 +29,7 @@ import org.slf4j.LoggerFactory;
  * Check of Raft's folder before Ratis opens it. Ratis would format a folder with missing files, and
  * its errors about unreadable files are vague.
  */
-public final class RaftDirectory implements FormationStore {
+public final class RaftDirectory implements QuorumFormationStore {
     private static final Logger LOG = LoggerFactory.getLogger(RaftDirectory.class);
     private static final Pattern SEGMENT = Pattern.compile("log_(?:inprogress_)?(\\d+)(?:-\\d+)?");
     private static final Pattern SNAPSHOT = Pattern.compile("snapshot\\.\\d+_(\\d+)");
@@ -39,12 +39,12 @@ public final class RaftDirectory implements FormationStore {
                     + " replace this controller by a newly formatted node instead.";
 
     private final Path directory;
-    private final PeerName self;
+    private final RaftPeerName self;
 
     /**
      * @param self member that the folder must belong to
      */
-    public RaftDirectory(Path directory, PeerName self) {
+    public RaftDirectory(Path directory, RaftPeerName self) {
         this.directory = directory;
         this.self = self;
     }
@@ -59,12 +59,12 @@ public final class RaftDirectory implements FormationStore {
      * @throws ControllerStartException if the folder is damaged, incomplete or belongs to another
      *     controller
      */
-    public Optional<Formation> open() throws ControllerStartException {
+    public Optional<QuorumFormation> open() throws ControllerStartException {
         try {
             if (!Files.exists(directory)) {
                 return Optional.empty(); // creates nothing, in case the start is refused
             }
-            Optional<Formation> found = FormationFile.read(directory);
+            Optional<QuorumFormation> found = FormationFile.read(directory);
             checkGroups(found);
             if (found.isPresent()) {
                 check(found.get());
@@ -80,7 +80,7 @@ public final class RaftDirectory implements FormationStore {
      * Returns whether Raft finds the members of the group in its own files or in the formation. If
      * not, this member was still waiting for the group, or had just been added, when it stopped.
      */
-    public boolean knowsMembers(Formation found) {
+    public boolean knowsMembers(QuorumFormation found) {
         return !found.peers().isEmpty()
                 || Files.exists(
                         directory
@@ -90,7 +90,7 @@ public final class RaftDirectory implements FormationStore {
     }
 
     @Override
-    public void store(Formation formation) throws IOException {
+    public void store(QuorumFormation formation) throws IOException {
         DurableFiles.createPrivateDirectories(directory);
         Path parent = directory.toAbsolutePath().getParent();
         if (parent != null) {
@@ -99,7 +99,7 @@ public final class RaftDirectory implements FormationStore {
         FormationFile.write(directory, formation);
     }
 
-    private void checkGroups(Optional<Formation> formation)
+    private void checkGroups(Optional<QuorumFormation> formation)
             throws IOException, ControllerStartException {
         for (UUID group : groups()) {
             if (formation.isEmpty()) {
@@ -132,7 +132,7 @@ public final class RaftDirectory implements FormationStore {
         return groups;
     }
 
-    private void check(Formation formation) throws IOException, ControllerStartException {
+    private void check(QuorumFormation formation) throws IOException, ControllerStartException {
         if (!formation.self().equals(self)) {
             throw new ControllerStartException(
                     directory

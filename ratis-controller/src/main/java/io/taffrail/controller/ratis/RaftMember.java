@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.ratis;
 
-import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.membership.ConnectionWatch;
-import io.taffrail.controller.membership.GroupChanges;
-import io.taffrail.controller.membership.GroupConfiguration;
-import io.taffrail.controller.quorum.Applied;
+import io.taffrail.controller.decide.MetadataCommand;
+import io.taffrail.controller.membership.QuorumConfiguration;
+import io.taffrail.controller.membership.QuorumReconfiguration;
+import io.taffrail.controller.membership.QuorumReconnectWatch;
+import io.taffrail.controller.quorum.AppliedCommand;
+import io.taffrail.controller.quorum.CommandTooLargeException;
 import io.taffrail.controller.quorum.NotActiveException;
-import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.controller.quorum.Quorum;
 import io.taffrail.controller.quorum.QuorumMember;
-import io.taffrail.controller.quorum.TooLargeException;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.model.Futures;
 import io.taffrail.model.HostPort;
 import java.io.IOException;
@@ -64,7 +64,7 @@ public final class RaftMember implements Quorum, AutoCloseable {
     private final MajorityCheck majority;
     private final FormatFence fence;
     private final RaftCalls calls;
-    private final GroupChanges changes;
+    private final QuorumReconfiguration changes;
     private int endedChecks; // in a row; only the thread that calls checkAlive
 
     /**
@@ -86,7 +86,7 @@ public final class RaftMember implements Quorum, AutoCloseable {
         this.majority = majority;
         this.fence = fence;
         this.calls = new RaftCalls(server.getId(), division.getMemberId().getGroupId());
-        this.changes = new RaftGroupChanges(server, this::currentPeers, calls);
+        this.changes = new RaftQuorumReconfiguration(server, this::currentPeers, calls);
         machine.askWhetherExcluded(this::excluded);
     }
 
@@ -187,7 +187,7 @@ public final class RaftMember implements Quorum, AutoCloseable {
         RaftPeerId leader = info().getLeaderId();
         return leader == null
                 ? OptionalInt.empty()
-                : OptionalInt.of(PeerName.parse(leader.toString()).nodeId());
+                : OptionalInt.of(RaftPeerName.parse(leader.toString()).nodeId());
     }
 
     /**
@@ -199,11 +199,13 @@ public final class RaftMember implements Quorum, AutoCloseable {
     }
 
     /** Returns the role that decides whether this member uses connections to the others. */
-    public ConnectionWatch.Role connectionRole() {
+    public QuorumReconnectWatch.Role connectionRole() {
         if (info().isLeader()) {
-            return ConnectionWatch.Role.LEADER;
+            return QuorumReconnectWatch.Role.LEADER;
         }
-        return hasLeader() ? ConnectionWatch.Role.FOLLOWER : ConnectionWatch.Role.WITHOUT_LEADER;
+        return hasLeader()
+                ? QuorumReconnectWatch.Role.FOLLOWER
+                : QuorumReconnectWatch.Role.WITHOUT_LEADER;
     }
 
     /**
@@ -242,8 +244,8 @@ public final class RaftMember implements Quorum, AutoCloseable {
                         .findFirst();
     }
 
-    private static PeerName name(RaftPeer peer) {
-        return PeerName.parse(peer.getId().toString());
+    private static RaftPeerName name(RaftPeer peer) {
+        return RaftPeerName.parse(peer.getId().toString());
     }
 
     private static Optional<HostPort> apiAddress(RaftPeer peer) {
@@ -283,9 +285,9 @@ public final class RaftMember implements Quorum, AutoCloseable {
     }
 
     /** Returns the newest configuration in this member's log. */
-    public GroupConfiguration configuration() {
+    public QuorumConfiguration configuration() {
         RaftConfiguration newest = division.getRaftConf();
-        return new GroupConfiguration(
+        return new QuorumConfiguration(
                 newest.getLogEntryIndex(),
                 newest.getAllPeers().stream().map(RaftMember::name).toList());
     }
@@ -314,7 +316,7 @@ public final class RaftMember implements Quorum, AutoCloseable {
 
     private QuorumMember member(
             RaftPeerId id, String raftAddress, long matchIndex, OptionalLong sinceContactMs) {
-        PeerName name = PeerName.parse(id.toString());
+        RaftPeerName name = RaftPeerName.parse(id.toString());
         return new QuorumMember(
                 name,
                 raftAddress,
@@ -349,9 +351,9 @@ public final class RaftMember implements Quorum, AutoCloseable {
     }
 
     @Override
-    public CompletableFuture<Applied> submit(Command command, long timeMs) {
+    public CompletableFuture<AppliedCommand> submit(MetadataCommand command, long timeMs) {
         Optional<String> obstacle =
-                command instanceof Command.Migrate
+                command instanceof MetadataCommand.Migrate
                         ? fence.prepareMigration(state().image())
                         : Optional.empty();
         if (obstacle.isPresent()) {
@@ -383,10 +385,11 @@ public final class RaftMember implements Quorum, AutoCloseable {
      * Submits an encoded command. Checks its size first, because a leader that gets too much data
      * loses its leadership in Ratis.
      */
-    CompletableFuture<Applied> submit(ByteBuffer entry) {
+    CompletableFuture<AppliedCommand> submit(ByteBuffer entry) {
         if (entry.remaining() > RaftSettings.MAX_COMMAND_BYTES) {
             return CompletableFuture.failedFuture(
-                    new TooLargeException(entry.remaining(), RaftSettings.MAX_COMMAND_BYTES));
+                    new CommandTooLargeException(
+                            entry.remaining(), RaftSettings.MAX_COMMAND_BYTES));
         }
         RaftClientRequest request =
                 calls.write(Message.valueOf(UnsafeByteOperations.unsafeWrap(entry)));
@@ -403,7 +406,7 @@ public final class RaftMember implements Quorum, AutoCloseable {
         }
     }
 
-    private static Applied applied(RaftClientReply reply) {
+    private static AppliedCommand applied(RaftClientReply reply) {
         if (!reply.isSuccess()) {
             throw notCommitted(reply.getException());
         }
@@ -426,7 +429,7 @@ public final class RaftMember implements Quorum, AutoCloseable {
     }
 
     /** Returns the changes of the group that this member can make while it leads. */
-    public GroupChanges changes() {
+    public QuorumReconfiguration changes() {
         return changes;
     }
 

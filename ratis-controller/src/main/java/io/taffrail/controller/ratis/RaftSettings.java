@@ -106,7 +106,7 @@ final class RaftSettings {
     private static void log(RaftProperties properties) {
         RaftServerConfigKeys.Log.setSegmentSizeMax(properties, SizeInBytes.valueOf("8MB"));
         // Ratis writes so many zeros in each new term and whenever they are used up, and fails for
-        // good if they do not fit. They must fit into what ClusterHome.makeRoom frees.
+        // good if they do not fit. They must fit into what ControllerHost.makeRoom frees.
         RaftServerConfigKeys.Log.setPreallocatedSize(properties, SizeInBytes.valueOf("32KB"));
         RaftServerConfigKeys.Log.setSegmentCacheNumMax(properties, 2);
         RaftServerConfigKeys.Log.setSegmentCacheSizeMax(properties, SizeInBytes.valueOf("32MB"));

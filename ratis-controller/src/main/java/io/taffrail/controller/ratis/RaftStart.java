@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.ratis;
 
-import io.taffrail.controller.ClusterHome;
+import io.taffrail.controller.ControllerHost;
 import io.taffrail.controller.ControllerSettings;
 import io.taffrail.controller.ControllerStartException;
 import io.taffrail.controller.RaftTls;
-import io.taffrail.controller.membership.Formation;
-import io.taffrail.controller.membership.Formation.Stage;
-import io.taffrail.controller.membership.GroupPeer;
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.membership.QuorumFormation;
+import io.taffrail.controller.membership.QuorumFormation.Stage;
+import io.taffrail.controller.membership.QuorumVoter;
 import io.taffrail.controller.quorum.QuorumEvents;
+import io.taffrail.controller.quorum.RaftPeerName;
 import java.io.IOException;
 import java.net.BindException;
 import java.nio.channels.OverlappingFileLockException;
@@ -32,7 +32,7 @@ public final class RaftStart {
     private final ControllerSettings settings;
     private final RaftDirectory directory;
     private final QuorumEvents events;
-    private final ClusterHome home;
+    private final ControllerHost home;
     private final FormatFence fence;
     private final RaftFolders.Disk disk;
 
@@ -40,7 +40,7 @@ public final class RaftStart {
             ControllerSettings settings,
             RaftDirectory directory,
             QuorumEvents events,
-            ClusterHome home) {
+            ControllerHost home) {
         this(settings, directory, events, home, RaftFolders.Disk.REAL);
     }
 
@@ -51,7 +51,7 @@ public final class RaftStart {
             ControllerSettings settings,
             RaftDirectory directory,
             QuorumEvents events,
-            ClusterHome home,
+            ControllerHost home,
             RaftFolders.Disk disk) {
         this.home = home;
         this.fence = new FormatFence(home);
@@ -72,7 +72,8 @@ public final class RaftStart {
      * @throws ControllerStartException if its files are damaged, missing or belong to another
      *     controller
      */
-    public RaftMember start(Formation formation, Collection<GroupPeer> known, Optional<RaftTls> tls)
+    public RaftMember start(
+            QuorumFormation formation, Collection<QuorumVoter> known, Optional<RaftTls> tls)
             throws ControllerStartException {
         Path group = directory.path().resolve(formation.clusterId().toString());
         requireAppliedEntries(group);
@@ -113,7 +114,7 @@ public final class RaftStart {
         long last;
         try {
             applied = AppliedIndex.read(group);
-            last = applied < 0 ? applied : StoredState.lastIndex(group);
+            last = applied < 0 ? applied : StoppedControllerState.lastIndex(group);
         } catch (IOException | IllegalStateException e) {
             throw refused(e);
         }
@@ -133,7 +134,7 @@ public final class RaftStart {
      */
     private void requireMembers(Path group) throws ControllerStartException {
         try {
-            if (StoredState.hasLostMembers(group)) {
+            if (StoppedControllerState.hasLostMembers(group)) {
                 throw new ControllerStartException(
                         ("the file %s in %s, which names the controllers, is missing or damaged."
                                         + " If other controllers have the state, replace this controller by a newly formatted node."
@@ -146,14 +147,14 @@ public final class RaftStart {
     }
 
     /** Stores that the group is formed. From now on Raft's log must exist. */
-    private void writeFormed(Formation formation) throws IOException {
+    private void writeFormed(QuorumFormation formation) throws IOException {
         if (formation.stage() == Stage.FORMING) {
             directory.store(formation.as(Stage.FORMED));
         }
     }
 
     private RaftServer build(
-            Formation formation,
+            QuorumFormation formation,
             ControllerStateMachine machine,
             MajorityCheck majority,
             Optional<RaftTls> tls)
@@ -172,7 +173,7 @@ public final class RaftStart {
     }
 
     private Parameters parameters(
-            PeerName self, ControllerStateMachine machine, Optional<RaftTls> tls) {
+            RaftPeerName self, ControllerStateMachine machine, Optional<RaftTls> tls) {
         Parameters parameters = new Parameters();
         GrpcConfigKeys.Server.setServicesCustomizer(
                 parameters,
@@ -181,8 +182,8 @@ public final class RaftStart {
                         builder.protocolNegotiator(new RaftNegotiator(tls.get()));
                     }
                     return builder.intercept(new DurableVotes(machine::forceVote))
-                            .intercept(new SnapshotMembers(machine::division))
-                            .intercept(new RoomForRequests(home::makeRoom))
+                            .intercept(new SnapshotMemberFilter(machine::division))
+                            .intercept(new RaftDiskSpaceInterceptor(home::makeRoom))
                             .intercept(new AddresseeCheck(self, fence));
                 });
         return parameters;
@@ -192,7 +193,7 @@ public final class RaftStart {
      * Returns the members that formed the group. Raft uses them until there is a configuration in
      * the log. A member that was added later knows no others until a leader contacts it.
      */
-    private List<RaftPeer> peers(Formation formation) {
+    private List<RaftPeer> peers(QuorumFormation formation) {
         if (formation.peers().size() == 1) {
             return List.of(peer(present(formation.self())));
         }
@@ -203,18 +204,18 @@ public final class RaftStart {
      * Returns the peer with its present addresses if it is the only controller, because that one
      * may change its addresses.
      */
-    private GroupPeer asListed(GroupPeer peer) {
+    private QuorumVoter asListed(QuorumVoter peer) {
         return settings.peers().size() == 1 && peer.name().nodeId() == settings.nodeId()
                 ? present(peer.name())
                 : peer;
     }
 
-    private GroupPeer present(PeerName self) {
-        return new GroupPeer(self, settings.self().raftAddress(), settings.self().apiAddress());
+    private QuorumVoter present(RaftPeerName self) {
+        return new QuorumVoter(self, settings.self().raftAddress(), settings.self().apiAddress());
     }
 
     /** Returns the peer in Ratis's form. The API address is what Ratis calls the client address. */
-    static RaftPeer peer(GroupPeer peer) {
+    static RaftPeer peer(QuorumVoter peer) {
         return RaftPeer.newBuilder()
                 .setId(peer.name().toString())
                 .setAddress(peer.raftAddress().toString())
@@ -222,7 +223,7 @@ public final class RaftStart {
                 .build();
     }
 
-    private static RaftGroupId groupId(Formation formation) {
+    private static RaftGroupId groupId(QuorumFormation formation) {
         return RaftGroupId.valueOf(formation.clusterId());
     }
 

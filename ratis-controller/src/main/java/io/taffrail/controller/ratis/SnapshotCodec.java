@@ -9,9 +9,9 @@ import io.taffrail.api.internal.v1.FormerOrder;
 import io.taffrail.api.internal.v1.MetadataChange;
 import io.taffrail.api.internal.v1.ServedEpoch;
 import io.taffrail.api.internal.v1.SuspectReplica;
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.ControllerOnlyState;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.decide.Ledger;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.MetadataImage;
 import java.io.ByteArrayInputStream;
@@ -49,13 +49,14 @@ final class SnapshotCodec {
     }
 
     private static ControllerSnapshot header(ControllerState state, int changes) {
-        Ledger ledger = state.ledger();
+        ControllerOnlyState ledger = state.ledger();
         ControllerSnapshot.Builder header =
                 ControllerSnapshot.newBuilder()
                         .setVersion(MetadataTranslator.toProto(state.image().version()))
                         .setLastTimeMs(ledger.lastTimeMs())
                         .setNextProducerId(ledger.nextProducerId())
-                        .putAllTopicDefaults(TopicCommands.byName(ledger.defaults().values()))
+                        .putAllTopicDefaults(
+                                TopicCommandTranslator.byName(ledger.defaults().values()))
                         .addAllSlowDirectoryIds(DirectoryIdTranslator.toProtos(ledger.slow()))
                         .addAllLostDirectoryIds(DirectoryIdTranslator.toProtos(ledger.lost()))
                         .setChangeCount(changes);
@@ -70,7 +71,8 @@ final class SnapshotCodec {
         return header.build();
     }
 
-    private static FormerOrder formerOrder(Ledger.PartitionKey key, List<Integer> brokerIds) {
+    private static FormerOrder formerOrder(
+            ControllerOnlyState.PartitionKey key, List<Integer> brokerIds) {
         return FormerOrder.newBuilder()
                 .setTopicId(TopicIdTranslator.toProto(key.topicId()))
                 .setPartition(key.partition())
@@ -78,7 +80,8 @@ final class SnapshotCodec {
                 .build();
     }
 
-    private static SuspectReplica suspect(Ledger.ReplicaKey key, Command.SuspectLog log) {
+    private static SuspectReplica suspect(
+            ControllerOnlyState.ReplicaKey key, MetadataCommand.SuspectLog log) {
         SuspectReplica.Builder proto =
                 SuspectReplica.newBuilder()
                         .setTopicId(TopicIdTranslator.toProto(key.topicId()))
@@ -113,7 +116,7 @@ final class SnapshotCodec {
         }
     }
 
-    private static Ledger ledger(ControllerSnapshot header) {
+    private static ControllerOnlyState ledger(ControllerSnapshot header) {
         PMap<DirectoryId, Long> served = HashTreePMap.empty();
         for (ServedEpoch epoch : header.getServedEpochsList()) {
             served =
@@ -125,14 +128,15 @@ final class SnapshotCodec {
                 HashTreePSet.from(DirectoryIdTranslator.toModels(header.getSlowDirectoryIdsList()));
         PSet<DirectoryId> lost =
                 HashTreePSet.from(DirectoryIdTranslator.toModels(header.getLostDirectoryIdsList()));
-        PMap<Ledger.ReplicaKey, Command.SuspectLog> suspects = HashTreePMap.empty();
+        PMap<ControllerOnlyState.ReplicaKey, MetadataCommand.SuspectLog> suspects =
+                HashTreePMap.empty();
         for (SuspectReplica suspect : header.getSuspectsList()) {
             suspects = suspects.plus(key(suspect), log(suspect));
         }
-        return new Ledger(
+        return new ControllerOnlyState(
                 header.getLastTimeMs(),
                 header.getNextProducerId(),
-                Command.AdoptTopicDefaults.of(header.getTopicDefaultsMap()).defaults(),
+                MetadataCommand.AdoptTopicDefaults.of(header.getTopicDefaultsMap()).defaults(),
                 served,
                 slow,
                 lost,
@@ -140,27 +144,27 @@ final class SnapshotCodec {
                 formerOrders(header));
     }
 
-    private static PMap<Ledger.PartitionKey, List<Integer>> formerOrders(
+    private static PMap<ControllerOnlyState.PartitionKey, List<Integer>> formerOrders(
             ControllerSnapshot header) {
-        PMap<Ledger.PartitionKey, List<Integer>> orders = HashTreePMap.empty();
+        PMap<ControllerOnlyState.PartitionKey, List<Integer>> orders = HashTreePMap.empty();
         for (FormerOrder order : header.getFormerOrdersList()) {
             var key =
-                    new Ledger.PartitionKey(
+                    new ControllerOnlyState.PartitionKey(
                             TopicIdTranslator.toModel(order.getTopicId()), order.getPartition());
             orders = orders.plus(key, List.copyOf(order.getBrokerIdsList()));
         }
         return orders;
     }
 
-    private static Ledger.ReplicaKey key(SuspectReplica suspect) {
-        return new Ledger.ReplicaKey(
+    private static ControllerOnlyState.ReplicaKey key(SuspectReplica suspect) {
+        return new ControllerOnlyState.ReplicaKey(
                 TopicIdTranslator.toModel(suspect.getTopicId()),
                 suspect.getPartition(),
                 suspect.getBrokerId());
     }
 
-    private static Command.SuspectLog log(SuspectReplica suspect) {
-        return new Command.SuspectLog(
+    private static MetadataCommand.SuspectLog log(SuspectReplica suspect) {
+        return new MetadataCommand.SuspectLog(
                 suspect.hasLastEpoch()
                         ? OptionalInt.of(suspect.getLastEpoch())
                         : OptionalInt.empty(),

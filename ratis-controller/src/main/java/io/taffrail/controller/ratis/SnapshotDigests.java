@@ -24,8 +24,8 @@ final class SnapshotDigests {
      * @throws DamagedSnapshotException if the newest snapshot is damaged. Nothing is changed then
      */
     static void repair(Path folder) throws IOException {
-        var newest = StoredState.newestSnapshot(folder);
-        for (Path snapshot : StoredState.snapshots(folder)) {
+        var newest = StoppedControllerState.newestSnapshot(folder);
+        for (Path snapshot : StoppedControllerState.snapshots(folder)) {
             if (!hasItsDigest(snapshot)) {
                 SnapshotFile.read(newest.orElseThrow());
                 LOG.warn(

@@ -11,10 +11,10 @@ import io.taffrail.api.v1.PlanReassignmentResponse;
 import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.controller.placement.BalancePlan;
 import io.taffrail.controller.placement.DiskShortage;
-import io.taffrail.controller.placement.FactorPlan;
+import io.taffrail.controller.placement.MeasuredSizes;
 import io.taffrail.controller.placement.ReplicaPlacer;
-import io.taffrail.controller.placement.Sizes;
-import io.taffrail.controller.ratis.SizesTranslator;
+import io.taffrail.controller.placement.ReplicationFactorPlan;
+import io.taffrail.controller.ratis.MeasuredSizesTranslator;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
@@ -64,7 +64,7 @@ final class AssignmentPlans {
                             try {
                                 return make(request.getPlan(), sizes(request), image.get());
                             } catch (IllegalArgumentException e) {
-                                throw Failures.malformed(e);
+                                throw ControllerCallErrors.malformed(e);
                             }
                         },
                         executor);
@@ -76,12 +76,12 @@ final class AssignmentPlans {
         return plan;
     }
 
-    private static Sizes sizes(PlanAssignmentsRequest request) {
-        return SizesTranslator.toModel(request.getSizesList(), request.getDisksList());
+    private static MeasuredSizes sizes(PlanAssignmentsRequest request) {
+        return MeasuredSizesTranslator.toModel(request.getSizesList(), request.getDisksList());
     }
 
     private static PlanReassignmentResponse make(
-            PlanReassignmentRequest request, Sizes sizes, MetadataImage image) {
+            PlanReassignmentRequest request, MeasuredSizes sizes, MetadataImage image) {
         int most = request.getMaxReassignments();
         if (most < 0) {
             throw new IllegalArgumentException("max_reassignments " + most + " is negative");
@@ -117,15 +117,15 @@ final class AssignmentPlans {
      * one would not count what the first one adds.
      */
     private static PlanReassignmentResponse withFactor(
-            int factor, Set<TopicId> topics, int atMost, MetadataImage image, Sizes sizes) {
+            int factor, Set<TopicId> topics, int atMost, MetadataImage image, MeasuredSizes sizes) {
         if (topics.size() != 1 || factor < 1) {
             throw new IllegalArgumentException(
                     "replication_factor %d for %d topics: expected at least 1, for one topic"
                             .formatted(factor, topics.size()));
         }
         TopicImage topic = image.topic(topics.iterator().next()).orElseThrow();
-        FactorPlan plan =
-                FactorPlan.of(image, sizes, topic, factor, atMost)
+        ReplicationFactorPlan plan =
+                ReplicationFactorPlan.of(image, sizes, topic, factor, atMost)
                         .orElseThrow(() ->
                                 StatusTranslator.toException(
                                         shortage(topic, factor, image, sizes)));
@@ -150,7 +150,7 @@ final class AssignmentPlans {
      * temporary problem.
      */
     private static LogFailure shortage(
-            TopicImage topic, int factor, MetadataImage image, Sizes sizes) {
+            TopicImage topic, int factor, MetadataImage image, MeasuredSizes sizes) {
         int registered = image.brokers().size();
         if (factor > registered) {
             return LogFailure.of(

@@ -5,11 +5,11 @@ import io.grpc.BindableService;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.controller.ControllerSettings;
-import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.controller.membership.PeerConnections;
-import io.taffrail.controller.quorum.Applied;
-import io.taffrail.controller.quorum.LateQuorum;
+import io.taffrail.controller.quorum.AppliedCommand;
+import io.taffrail.controller.quorum.DeferredQuorum;
 import io.taffrail.controller.quorum.Quorum;
 import io.taffrail.controller.quorum.QuorumEvents;
 import io.taffrail.model.Clock;
@@ -41,11 +41,11 @@ public final class ControllerServices implements AutoCloseable {
     private final Clock clock;
     private final ControllerExecutors executors;
     private final Consumer<String> onDeath;
-    private final LateQuorum quorum = new LateQuorum();
+    private final DeferredQuorum quorum = new DeferredQuorum();
     private final MetadataFeed feed;
-    private final SessionDuties sessions;
-    private final ActiveDuties duties;
-    private final ClusterUpkeep upkeep;
+    private final BrokerSessionHandler sessions;
+    private final ActiveControllerTasks duties;
+    private final ClusterMaintenance upkeep;
     private final QuorumReport report;
     private final List<BindableService> services;
 
@@ -70,9 +70,9 @@ public final class ControllerServices implements AutoCloseable {
         this.executors = executors;
         this.onDeath = onDeath;
         this.feed = new MetadataFeed(quorum::clusterId, clock, executors.feed());
-        Proposer proposer = new Log();
-        BrokerSessions brokers =
-                new BrokerSessions(settings.sessionTimeout(), settings.shortGrace());
+        CommandProposer proposer = new Log();
+        BrokerLivenessTracker brokers =
+                new BrokerLivenessTracker(settings.sessionTimeout(), settings.shortGrace());
         ReplicaAdmission admission =
                 new ReplicaAdmission(
                         proposer,
@@ -81,7 +81,7 @@ public final class ControllerServices implements AutoCloseable {
                         brokers.limits(),
                         executors.probes());
         this.sessions =
-                new SessionDuties(
+                new BrokerSessionHandler(
                         quorum::clusterId,
                         proposer,
                         clock,
@@ -91,16 +91,16 @@ public final class ControllerServices implements AutoCloseable {
                         probe,
                         settings.replaceLostDisks());
         this.report = new QuorumReport(quorum, settings.nodeId());
-        this.upkeep = new ClusterUpkeep(proposer, admission, SizeSource.over(connections));
+        this.upkeep = new ClusterMaintenance(proposer, admission, SizeSource.over(connections));
         this.duties =
-                new ActiveDuties(
+                new ActiveControllerTasks(
                         quorum, proposer, sessions, upkeep, settings.topicDefaults(), clock);
         this.services =
                 List.of(
-                        new ControllerServiceImpl(
+                        new ControllerGrpcService(
                                 proposer,
                                 admission,
-                                new AdministerAnswers(upkeep),
+                                new AdminChangeResponses(upkeep),
                                 new AssignmentPlans(executors.probes()),
                                 sessions,
                                 new TopicRequests(
@@ -213,7 +213,7 @@ public final class ControllerServices implements AutoCloseable {
     }
 
     /** The controllers' log. It adds this node's time to each command. */
-    private final class Log implements Proposer {
+    private final class Log implements CommandProposer {
         @Override
         public ControllerState state() {
             return quorum.state();
@@ -250,7 +250,7 @@ public final class ControllerServices implements AutoCloseable {
         }
 
         @Override
-        public CompletableFuture<Applied> propose(Command command) {
+        public CompletableFuture<AppliedCommand> propose(MetadataCommand command) {
             return quorum.submit(command, clock.wallMs());
         }
     }
@@ -280,7 +280,7 @@ public final class ControllerServices implements AutoCloseable {
         @Override
         public void removed() {
             quorum.detach();
-            feed.endAll(Failures.notController(quorum));
+            feed.endAll(ControllerCallErrors.notController(quorum));
             execute(duties::end);
         }
 

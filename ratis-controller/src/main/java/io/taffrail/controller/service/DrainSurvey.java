@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.service;
 
-import io.taffrail.controller.placement.Sizes;
+import io.taffrail.controller.placement.MeasuredSizes;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -24,12 +24,12 @@ final class DrainSurvey {
     private static final int ATTEMPTS = 10;
 
     private final SizeSource source;
-    private Optional<CompletableFuture<Sizes>> question = Optional.empty();
+    private Optional<CompletableFuture<MeasuredSizes>> question = Optional.empty();
     private long askedAt;
     private int turn;
     private long incomplete; // answers in a row
     private long unanswered; // questions in a row
-    private volatile Sizes latest = Sizes.NONE;
+    private volatile MeasuredSizes latest = MeasuredSizes.NONE;
 
     DrainSurvey(SizeSource source) {
         this.source = source;
@@ -41,7 +41,7 @@ final class DrainSurvey {
         question = Optional.empty();
         incomplete = 0;
         unanswered = 0;
-        latest = Sizes.NONE;
+        latest = MeasuredSizes.NONE;
     }
 
     boolean hasAnswer() {
@@ -49,19 +49,19 @@ final class DrainSurvey {
     }
 
     /** Returns the last figures that {@link #poll} has returned. Any thread. */
-    Sizes latest() {
+    MeasuredSizes latest() {
         return latest;
     }
 
     /**
      * Returns new figures, or empty while moves should wait for them. Asks if no question is open.
      */
-    Optional<Sizes> poll(MetadataImage image, long now) {
+    Optional<MeasuredSizes> poll(MetadataImage image, long now) {
         List<BrokerEntry> active = image.brokers().stream().filter(BrokerEntry::active).toList();
         List<PartitionEntry> leaving = leaving(image);
         if (active.isEmpty() || leaving.isEmpty()) {
             reset();
-            return Optional.of(Sizes.NONE);
+            return Optional.of(MeasuredSizes.NONE);
         }
         if (question.isEmpty()) {
             turn = (turn + 1) % active.size();
@@ -71,7 +71,7 @@ final class DrainSurvey {
         if (!hasAnswer() && now - askedAt < PATIENCE) {
             return Optional.empty();
         }
-        Sizes sizes = takeAnswer();
+        MeasuredSizes sizes = takeAnswer();
         boolean complete =
                 active.stream().allMatch(each -> sizes.disks().containsKey(each.brokerId()))
                         && leaving.stream()
@@ -91,14 +91,14 @@ final class DrainSurvey {
         return Optional.of(sizes);
     }
 
-    private Sizes takeAnswer() {
-        CompletableFuture<Sizes> answer = question.orElseThrow();
+    private MeasuredSizes takeAnswer() {
+        CompletableFuture<MeasuredSizes> answer = question.orElseThrow();
         question = Optional.empty();
         answer.cancel(false);
         return answer.exceptionally(
                         failure -> {
                             log.debug("a broker has not reported the sizes", failure);
-                            return Sizes.NONE;
+                            return MeasuredSizes.NONE;
                         })
                 .join();
     }

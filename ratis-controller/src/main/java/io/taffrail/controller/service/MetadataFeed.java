@@ -33,16 +33,17 @@ final class MetadataFeed extends MetadataServiceGrpc.MetadataServiceImplBase {
     private final Supplier<String> clusterId;
     private final Clock clock;
     private final Executor executor;
-    private final DeltaRing ring;
-    private final List<Watcher> watchers = new ArrayList<>();
+    private final MetadataDeltaRing ring;
+    private final List<MetadataFeedSubscriber> watchers = new ArrayList<>();
     private final AtomicBoolean pumpDue = new AtomicBoolean();
 
     /** Creates the feed. All work on streams runs in {@code executor}, one task at a time. */
     MetadataFeed(Supplier<String> clusterId, Clock clock, Executor executor) {
-        this(clusterId, clock, executor, new DeltaRing(RING_DELTAS, RING_CHANGES));
+        this(clusterId, clock, executor, new MetadataDeltaRing(RING_DELTAS, RING_CHANGES));
     }
 
-    MetadataFeed(Supplier<String> clusterId, Clock clock, Executor executor, DeltaRing ring) {
+    MetadataFeed(
+            Supplier<String> clusterId, Clock clock, Executor executor, MetadataDeltaRing ring) {
         this.clusterId = clusterId;
         this.clock = clock;
         this.executor = executor;
@@ -72,7 +73,7 @@ final class MetadataFeed extends MetadataServiceGrpc.MetadataServiceImplBase {
         pumpDue.set(false);
         long now = clock.nanoTime();
         watchers.forEach(watcher -> watcher.pump(now));
-        watchers.removeIf(Watcher::ended);
+        watchers.removeIf(MetadataFeedSubscriber::ended);
     }
 
     @Override
@@ -99,7 +100,9 @@ final class MetadataFeed extends MetadataServiceGrpc.MetadataServiceImplBase {
                 request.hasApplied()
                         ? Optional.of(MetadataTranslator.toModel(request.getApplied()))
                         : Optional.empty();
-        Watcher watcher = new Watcher(clusterId.get(), ring, responses, applied, clock.nanoTime());
+        MetadataFeedSubscriber watcher =
+                new MetadataFeedSubscriber(
+                        clusterId.get(), ring, responses, applied, clock.nanoTime());
         responses.setOnReadyHandler(() -> execute(() -> watcher.pump(clock.nanoTime())));
         responses.setOnCancelHandler(this::pumpSoon);
         execute(() -> {

@@ -9,7 +9,7 @@ import io.taffrail.api.v1.ElectionType;
 import io.taffrail.api.v1.PartitionReassignment;
 import io.taffrail.api.v1.PartitionRef;
 import io.taffrail.api.v1.ReassignPartitionsRequest;
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
@@ -22,8 +22,8 @@ import java.util.OptionalLong;
 final class MoveRequests {
     private MoveRequests() {}
 
-    static Command command(ReassignPartitionsRequest request) {
-        return new Command.ReassignPartitions(
+    static MetadataCommand command(ReassignPartitionsRequest request) {
+        return new MetadataCommand.ReassignPartitions(
                 request.getReassignmentsList().stream().map(MoveRequests::move).toList(),
                 request.hasThrottleBytesPerSecond()
                         ? OptionalLong.of(request.getThrottleBytesPerSecond())
@@ -35,7 +35,7 @@ final class MoveRequests {
      *
      * @throws IllegalArgumentException if the request contains no action
      */
-    private static Command.Move move(PartitionReassignment reassignment) {
+    private static MetadataCommand.Move move(PartitionReassignment reassignment) {
         Optional<List<Integer>> target =
                 switch (reassignment.getActionCase()) {
                     case TARGET -> Optional.of(reassignment.getTarget().getBrokerIdsList());
@@ -44,11 +44,11 @@ final class MoveRequests {
                             throw new IllegalArgumentException(
                                     "a reassignment needs either a target or a cancellation");
                 };
-        return new Command.Move(selector(reassignment.getPartition()), target);
+        return new MetadataCommand.Move(selector(reassignment.getPartition()), target);
     }
 
-    static Command command(ElectLeadersRequest request) {
-        return new Command.ElectLeaders(
+    static MetadataCommand command(ElectLeadersRequest request) {
+        return new MetadataCommand.ElectLeaders(
                 request.getElectionType() == ElectionType.ELECTION_TYPE_UNCLEAN,
                 request.getPartitionsList().stream().map(MoveRequests::selector).toList(),
                 request.hasLeaderId()
@@ -56,13 +56,13 @@ final class MoveRequests {
                         : OptionalInt.empty());
     }
 
-    static Command command(AcceptLosses request) {
-        return new Command.AcceptLoss(
+    static MetadataCommand command(AcceptLosses request) {
+        return new MetadataCommand.AcceptLoss(
                 request.getPartitionsList().stream().map(MoveRequests::selector).toList());
     }
 
-    static Command command(DecommissionBrokerRequest request) {
-        return new Command.DecommissionBroker(
+    static MetadataCommand command(DecommissionBrokerRequest request) {
+        return new MetadataCommand.DecommissionBroker(
                 request.getBrokerId(),
                 request.getCancel(),
                 request.hasThrottleBytesPerSecond()
@@ -70,8 +70,8 @@ final class MoveRequests {
                         : OptionalLong.empty());
     }
 
-    private static Command.PartitionSelector selector(PartitionRef ref) {
-        return new Command.PartitionSelector(
+    private static MetadataCommand.PartitionSelector selector(PartitionRef ref) {
+        return new MetadataCommand.PartitionSelector(
                 ref.getTopic(), topicId(ref.getTopicId()), ref.getPartition());
     }
 

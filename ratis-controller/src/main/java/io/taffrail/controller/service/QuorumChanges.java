@@ -9,15 +9,15 @@ import io.taffrail.api.v1.AddControllerRequest;
 import io.taffrail.api.v1.ControllerRef;
 import io.taffrail.api.v1.RemoveControllerRequest;
 import io.taffrail.api.v1.TransferControllerLeadershipRequest;
-import io.taffrail.controller.membership.Acquaintance;
-import io.taffrail.controller.membership.GroupChanges;
-import io.taffrail.controller.membership.GroupPeer;
-import io.taffrail.controller.membership.GroupPlan;
-import io.taffrail.controller.membership.Introduction;
-import io.taffrail.controller.membership.LoneAddress;
+import io.taffrail.controller.membership.ControllerIntroduction;
+import io.taffrail.controller.membership.IntroductionClient;
 import io.taffrail.controller.membership.PeerConnections;
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.membership.QuorumChangeRules;
+import io.taffrail.controller.membership.QuorumReconfiguration;
+import io.taffrail.controller.membership.QuorumVoter;
+import io.taffrail.controller.membership.SingleControllerAddressCheck;
 import io.taffrail.controller.quorum.Quorum;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -40,7 +40,7 @@ public final class QuorumChanges {
     private static final Duration PATIENCE = Duration.ofSeconds(5); // it may have just started
 
     private final Quorum quorum;
-    private final Supplier<GroupChanges> group;
+    private final Supplier<QuorumReconfiguration> group;
     private final PeerConnections connections;
     private final PortProbe probe;
     private final QuorumReport report;
@@ -52,7 +52,7 @@ public final class QuorumChanges {
      */
     public QuorumChanges(
             Quorum quorum,
-            Supplier<GroupChanges> group,
+            Supplier<QuorumReconfiguration> group,
             PeerConnections connections,
             PortProbe probe,
             int nodeId) {
@@ -64,7 +64,7 @@ public final class QuorumChanges {
     }
 
     CompletableFuture<ChangeQuorumResponse> add(AddControllerRequest request) {
-        Optional<PeerName> replaced =
+        Optional<RaftPeerName> replaced =
                 request.hasReplaces()
                         ? Optional.of(name(request.getReplaces(), "replaces"))
                         : Optional.empty();
@@ -73,19 +73,19 @@ public final class QuorumChanges {
     }
 
     private CompletableFuture<ChangeQuorumResponse> add(
-            GroupPeer added, Optional<PeerName> replaced, boolean dryRun) {
-        GroupPlan plan = plan();
-        List<GroupPeer> to = plan.add(added, replaced);
+            QuorumVoter added, Optional<RaftPeerName> replaced, boolean dryRun) {
+        QuorumChangeRules plan = plan();
+        List<QuorumVoter> to = plan.add(added, replaced);
         return !dryRun && replaced.equals(Optional.of(plan.leader()))
                 ? handOver(plan)
                 : change(to, dryRun, "adding " + added.name());
     }
 
     /** Asks the new controller for its introduction, and checks that it matches the request. */
-    private CompletableFuture<GroupPeer> newcomer(
-            AddControllerRequest request, Optional<PeerName> replaced) {
+    private CompletableFuture<QuorumVoter> newcomer(
+            AddControllerRequest request, Optional<RaftPeerName> replaced) {
         HostPort address = apiAddress(request, replaced);
-        return Acquaintance.askOnce(connections, address, PATIENCE)
+        return IntroductionClient.askOnce(connections, address, PATIENCE)
                 .handleAsync( // the check of a single controller blocks for a short time
                         (answer, failure) -> {
                             if (failure != null) {
@@ -102,7 +102,7 @@ public final class QuorumChanges {
                         });
     }
 
-    private HostPort apiAddress(AddControllerRequest request, Optional<PeerName> replaced) {
+    private HostPort apiAddress(AddControllerRequest request, Optional<RaftPeerName> replaced) {
         if (!request.getApiAddress().isEmpty()) {
             return valid("api_address", () -> HostPort.parse(request.getApiAddress()));
         }
@@ -111,20 +111,20 @@ public final class QuorumChanges {
                                 .filter(peer -> peer.name().equals(old))
                                 .findFirst())
                 .or(() -> member(request.getNodeId()))
-                .map(GroupPeer::apiAddress)
+                .map(QuorumVoter::apiAddress)
                 .orElseThrow(() ->
                         invalid("api_address", "set the address of the new controller's API"));
     }
 
-    private Optional<GroupPeer> member(int nodeId) {
+    private Optional<QuorumVoter> member(int nodeId) {
         return group.get().peers().stream()
                 .filter(peer -> peer.name().nodeId() == nodeId)
                 .findFirst();
     }
 
-    private GroupPeer checked(
-            AddControllerRequest request, HostPort address, Introduction newcomer) {
-        PeerName name = newcomer.name();
+    private QuorumVoter checked(
+            AddControllerRequest request, HostPort address, ControllerIntroduction newcomer) {
+        RaftPeerName name = newcomer.name();
         String directoryId = request.getDirectoryId();
         boolean asNamed =
                 directoryId.isEmpty() || directoryId.equals(name.directoryId().toString());
@@ -180,29 +180,31 @@ public final class QuorumChanges {
                     "controller %s refuses connections at the Raft address %s: check the address and its raft.listen"
                             .formatted(name, raft));
         }
-        return new GroupPeer(name, raft, address);
+        return new QuorumVoter(name, raft, address);
     }
 
     /** Checks that a new member can reach this one, if it is the only one so far. */
-    private void checkAlone(Introduction newcomer) {
-        List<GroupPeer> peers = group.get().peers();
+    private void checkAlone(ControllerIntroduction newcomer) {
+        List<QuorumVoter> peers = group.get().peers();
         if (peers.size() != 1) {
             return;
         }
-        GroupPeer alone = peers.get(0);
-        LoneAddress.obstacle(alone, newcomer)
+        QuorumVoter alone = peers.get(0);
+        SingleControllerAddressCheck.obstacle(alone, newcomer)
                 .ifPresent(why -> {
                     throw refusal(LogError.CONTROLLER_MISCONFIGURED, why);
                 });
         if (probe.isGone(alone.raftAddress())) {
-            throw refusal(LogError.CONTROLLER_MISCONFIGURED, LoneAddress.notListening(alone));
+            throw refusal(
+                    LogError.CONTROLLER_MISCONFIGURED,
+                    SingleControllerAddressCheck.notListening(alone));
         }
     }
 
     CompletableFuture<ChangeQuorumResponse> remove(RemoveControllerRequest request) {
-        PeerName removed = name(request.getController(), "controller");
-        GroupPlan plan = plan();
-        List<GroupPeer> to = plan.remove(removed);
+        RaftPeerName removed = name(request.getController(), "controller");
+        QuorumChangeRules plan = plan();
+        List<QuorumVoter> to = plan.remove(removed);
         if (!request.getValidateOnly() && removed.equals(plan.leader())) {
             return handOver(plan);
         }
@@ -213,8 +215,8 @@ public final class QuorumChanges {
      * Transfers leadership, because a leader does not remove itself. The client then asks the next
      * leader, which does.
      */
-    private CompletableFuture<ChangeQuorumResponse> handOver(GroupPlan plan) {
-        PeerName successor = plan.successor(Optional.empty());
+    private CompletableFuture<ChangeQuorumResponse> handOver(QuorumChangeRules plan) {
+        RaftPeerName successor = plan.successor(Optional.empty());
         log.info(
                 "removing controller {}: transferring leadership to {} first",
                 plan.leader(),
@@ -224,7 +226,7 @@ public final class QuorumChanges {
                 .transferTo(successor)
                 .handle((done, failure) -> {
                     throw failure == null
-                            ? Failures.notController(quorum)
+                            ? ControllerCallErrors.notController(quorum)
                             : unlessLost(failure, term);
                 });
     }
@@ -234,11 +236,11 @@ public final class QuorumChanges {
             TransferControllerLeadershipRequest request) {
         Optional<Integer> nodeId =
                 request.hasNodeId() ? Optional.of(request.getNodeId()) : Optional.empty();
-        GroupPlan plan = plan();
+        QuorumChangeRules plan = plan();
         if (nodeId.filter(id -> id == plan.leader().nodeId()).isPresent()) {
             return CompletableFuture.completedFuture(response(plan.leader().nodeId()));
         }
-        PeerName successor = plan.successor(nodeId);
+        RaftPeerName successor = plan.successor(nodeId);
         if (request.getValidateOnly()) {
             return CompletableFuture.completedFuture(response(successor.nodeId()));
         }
@@ -262,23 +264,23 @@ public final class QuorumChanges {
     private RuntimeException unlessLost(Throwable failure, long term) {
         return quorum.isLeader() && quorum.term() == term
                 ? new CompletionException(failure)
-                : Failures.notController(quorum);
+                : ControllerCallErrors.notController(quorum);
     }
 
     private CompletableFuture<ChangeQuorumResponse> change(
-            List<GroupPeer> to, boolean dryRun, String what) {
-        List<GroupPeer> from = group.get().peers();
+            List<QuorumVoter> to, boolean dryRun, String what) {
+        List<QuorumVoter> from = group.get().peers();
         if (dryRun || from.equals(to)) {
             return CompletableFuture.completedFuture(response(plan().leader().nodeId()));
         }
         log.info("{}: changing the controllers' group to {}", what, to);
         return group.get()
-                .change(from.stream().map(GroupPeer::name).toList(), to)
+                .change(from.stream().map(QuorumVoter::name).toList(), to)
                 .thenApply(done -> response(plan().leader().nodeId()));
     }
 
-    private GroupPlan plan() {
-        return new GroupPlan(group.get().peers(), quorum.members(), quorum.commitIndex());
+    private QuorumChangeRules plan() {
+        return new QuorumChangeRules(group.get().peers(), quorum.members(), quorum.commitIndex());
     }
 
     private ChangeQuorumResponse response(int leaderId) {
@@ -289,11 +291,11 @@ public final class QuorumChanges {
                 .build();
     }
 
-    private static PeerName name(ControllerRef controller, String field) {
+    private static RaftPeerName name(ControllerRef controller, String field) {
         return valid(
                 field,
                 () ->
-                        new PeerName(
+                        new RaftPeerName(
                                 controller.getNodeId(),
                                 DirectoryId.parse(controller.getDirectoryId())));
     }

@@ -5,7 +5,7 @@ import io.grpc.Status;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.RegisterBroker;
 import io.taffrail.api.v1.SharedNodeId;
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogFailure;
@@ -27,14 +27,17 @@ import java.util.stream.Collectors;
  */
 final class RegistrationChecks {
     private final Supplier<String> clusterId;
-    private final Proposer proposer;
+    private final CommandProposer proposer;
     private final Clock clock;
-    private final BrokerSessions sessions;
-    private final SharedNodeIds sharedNodeIds = new SharedNodeIds();
+    private final BrokerLivenessTracker sessions;
+    private final DuplicateNodeIds sharedNodeIds = new DuplicateNodeIds();
     private final MissingDisks missingDisks = new MissingDisks();
 
     RegistrationChecks(
-            Supplier<String> clusterId, Proposer proposer, Clock clock, BrokerSessions sessions) {
+            Supplier<String> clusterId,
+            CommandProposer proposer,
+            Clock clock,
+            BrokerLivenessTracker sessions) {
         this.clusterId = clusterId;
         this.proposer = proposer;
         this.clock = clock;
@@ -70,7 +73,7 @@ final class RegistrationChecks {
      * two of them: one that ran on behind a network partition, because its process is still the
      * registered one, and version 1.1, which would trust its unfinished copies.
      */
-    void requireCurrentBuild(Command.RegisterBroker command) {
+    void requireCurrentBuild(MetadataCommand.RegisterBroker command) {
         if (command.maxFeatureLevel() >= Math.max(FeatureLevel.SERVED, proposer.format())) {
             return;
         }
@@ -93,7 +96,7 @@ final class RegistrationChecks {
      * be distinguished from a restart in time. Then it is registered, and the conflict is only
      * reported.
      */
-    void requireNoTwin(Command.RegisterBroker command) {
+    void requireNoTwin(MetadataCommand.RegisterBroker command) {
         int brokerId = command.brokerId();
         long now = clock.nanoTime();
         Optional<BrokerEntry> alive =
@@ -123,7 +126,7 @@ final class RegistrationChecks {
      * Refuses a broker that waits for its disk, without adding an entry to the log. Such a broker
      * asks again every few seconds, and each proposal is an entry.
      */
-    void requireDisk(Command.RegisterBroker command) {
+    void requireDisk(MetadataCommand.RegisterBroker command) {
         Optional<LogFailure> missing = proposer.state().missingDisk(command);
         if (missing.isPresent()) {
             missingDisks.refused(command.brokerId(), clock.nanoTime());
@@ -131,17 +134,18 @@ final class RegistrationChecks {
         }
     }
 
-    private static Optional<HostPort> apiAddress(Command.RegisterBroker command) {
+    private static Optional<HostPort> apiAddress(MetadataCommand.RegisterBroker command) {
         return command.endpoints().stream()
                 .filter(endpoint -> endpoint.kind() == Endpoint.Kind.API)
                 .map(Endpoint::address)
                 .findFirst();
     }
 
-    private static boolean hasDirectoryOf(BrokerEntry known, Command.RegisterBroker command) {
+    private static boolean hasDirectoryOf(
+            BrokerEntry known, MetadataCommand.RegisterBroker command) {
         SortedSet<DirectoryId> claimed =
                 command.directories().stream()
-                        .map(Command.DirectoryClaim::id)
+                        .map(MetadataCommand.DirectoryClaim::id)
                         .collect(Collectors.toCollection(TreeSet::new));
         return known.directories().stream().anyMatch(directory -> claimed.contains(directory.id()));
     }

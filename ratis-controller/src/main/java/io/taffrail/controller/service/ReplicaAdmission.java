@@ -4,11 +4,11 @@ package io.taffrail.controller.service;
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.controller.decide.BackupRequest;
-import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.controller.decide.TierRequest;
 import io.taffrail.controller.placement.ReplicaCensus;
-import io.taffrail.controller.quorum.Applied;
+import io.taffrail.controller.quorum.AppliedCommand;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -28,7 +28,7 @@ import java.util.concurrent.Semaphore;
 final class ReplicaAdmission {
     private static final int MAX_WAITING = 10_000;
 
-    private final Proposer proposer;
+    private final CommandProposer proposer;
     private final int nodeId;
     private final ReplicaLimits own;
     private final ReportedLimits reported;
@@ -41,7 +41,7 @@ final class ReplicaAdmission {
      * @param executor runs the checks, which visit every partition
      */
     ReplicaAdmission(
-            Proposer proposer,
+            CommandProposer proposer,
             int nodeId,
             ReplicaLimits own,
             ReportedLimits reported,
@@ -53,8 +53,11 @@ final class ReplicaAdmission {
         this.executor = executor;
     }
 
-    /** Proposes a command like {@link Proposer#propose}, unless {@link #requireRoom} refuses it. */
-    CompletableFuture<Applied> propose(Command command) {
+    /**
+     * Proposes a command like {@link CommandProposer#propose}, unless {@link #requireRoom} refuses
+     * it.
+     */
+    CompletableFuture<AppliedCommand> propose(MetadataCommand command) {
         if (!mayAddReplicas(command)) {
             return proposer.propose(command);
         }
@@ -67,7 +70,7 @@ final class ReplicaAdmission {
                                             + " requests for new replicas wait at the active controller: try again later")));
         }
         synchronized (this) {
-            CompletableFuture<Applied> applied =
+            CompletableFuture<AppliedCommand> applied =
                     last.thenComposeAsync(before -> checkAndPropose(command), executor);
             last =
                     applied.handle((result, failure) -> {
@@ -78,22 +81,23 @@ final class ReplicaAdmission {
         }
     }
 
-    private CompletableFuture<Applied> checkAndPropose(Command command) {
+    private CompletableFuture<AppliedCommand> checkAndPropose(MetadataCommand command) {
         if (!proposer.active()) {
-            throw Failures.notController(proposer);
+            throw ControllerCallErrors.notController(proposer);
         }
         requireRoom(command);
         return proposer.propose(command);
     }
 
-    private static boolean mayAddReplicas(Command command) {
-        return command instanceof Command.CreateTopic
-                || command instanceof Command.CreatePartitions
-                || command instanceof Command.ReassignPartitions
-                || command instanceof Command.DecommissionBroker
-                || command instanceof Command.DrainBroker
-                || command instanceof Command.GrowTopics
-                || (command instanceof Command.ChangeTiers change && isRestore(change.request()));
+    private static boolean mayAddReplicas(MetadataCommand command) {
+        return command instanceof MetadataCommand.CreateTopic
+                || command instanceof MetadataCommand.CreatePartitions
+                || command instanceof MetadataCommand.ReassignPartitions
+                || command instanceof MetadataCommand.DecommissionBroker
+                || command instanceof MetadataCommand.DrainBroker
+                || command instanceof MetadataCommand.GrowTopics
+                || (command instanceof MetadataCommand.ChangeTiers change
+                        && isRestore(change.request()));
     }
 
     private static boolean isRestore(TierRequest request) {
@@ -108,16 +112,19 @@ final class ReplicaAdmission {
      * @throws StatusRuntimeException TOO_MANY_REPLICAS if a number would grow and be above its
      *     limit
      */
-    void requireRoom(Command command) {
+    void requireRoom(MetadataCommand command) {
         if (!mayAddReplicas(command)
-                || (command instanceof Command.CreateTopic create
+                || (command instanceof MetadataCommand.CreateTopic create
                         && create.name().equals(TopicEntry.GROUPS))) {
             return;
         }
         ControllerState state = proposer.state();
         ControllerState result = after(state, command);
-        if (command instanceof Command.DecommissionBroker leaving) {
-            result = after(result, new Command.DrainBroker(leaving.brokerId(), Integer.MAX_VALUE));
+        if (command instanceof MetadataCommand.DecommissionBroker leaving) {
+            result =
+                    after(
+                            result,
+                            new MetadataCommand.DrainBroker(leaving.brokerId(), Integer.MAX_VALUE));
         }
         ReplicaCensus from = new ReplicaCensus(state.image());
         ReplicaCensus to = new ReplicaCensus(result.image());
@@ -138,7 +145,7 @@ final class ReplicaAdmission {
         }
     }
 
-    private ControllerState after(ControllerState state, Command command) {
+    private ControllerState after(ControllerState state, MetadataCommand command) {
         MetadataVersion next =
                 new MetadataVersion(proposer.term(), state.image().version().index() + 1);
         return state.after(state.decide(command, next, state.ledger().lastTimeMs()), next);

@@ -2,8 +2,8 @@
 package io.taffrail.controller.service;
 
 import io.grpc.Status;
-import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.DirectoryReturn;
+import io.taffrail.controller.decide.MetadataCommand;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -14,14 +14,14 @@ import java.util.concurrent.CompletableFuture;
  * the controller's thread.
  */
 final class ReturningDirectories {
-    private final Proposer proposer;
+    private final CommandProposer proposer;
 
     /**
      * Last step of each broker. A step that was proposed twice could declare the real disk lost.
      */
     private final Map<Integer, CompletableFuture<?>> steps = new HashMap<>();
 
-    ReturningDirectories(Proposer proposer) {
+    ReturningDirectories(CommandProposer proposer) {
         this.proposer = proposer;
     }
 
@@ -31,10 +31,10 @@ final class ReturningDirectories {
      * @throws io.grpc.StatusRuntimeException UNAVAILABLE while a step is in progress, which makes
      *     the broker try again
      */
-    void advance(Command.RegisterBroker process) {
+    void advance(MetadataCommand.RegisterBroker process) {
         steps.values().removeIf(CompletableFuture::isDone);
         if (!steps.containsKey(process.brokerId())) {
-            Optional<Command> step = DirectoryReturn.proceed(proposer.state(), process);
+            Optional<MetadataCommand> step = DirectoryReturn.proceed(proposer.state(), process);
             if (step.isEmpty()) {
                 return;
             }

@@ -8,8 +8,8 @@ import io.taffrail.api.internal.v1.MeasureDrainsRequest;
 import io.taffrail.api.internal.v1.MeasureDrainsResponse;
 import io.taffrail.api.internal.v1.SizeServiceGrpc;
 import io.taffrail.controller.membership.PeerConnections;
-import io.taffrail.controller.placement.Sizes;
-import io.taffrail.controller.ratis.SizesTranslator;
+import io.taffrail.controller.placement.MeasuredSizes;
+import io.taffrail.controller.ratis.MeasuredSizesTranslator;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.concurrent.CompletableFuture;
@@ -21,18 +21,19 @@ interface SizeSource {
      * Asks a broker for figures that include the moves of an image. The caller cancels the future
      * when it has waited long enough.
      */
-    CompletableFuture<Sizes> measure(BrokerEntry broker, MetadataImage image);
+    CompletableFuture<MeasuredSizes> measure(BrokerEntry broker, MetadataImage image);
 
     /** Returns a source that calls the brokers' SizeService. */
     static SizeSource over(PeerConnections connections) {
         return (broker, image) ->
                 broker.apiAddress()
                         .map(address -> call(connections.open(address), image))
-                        .orElseGet(() -> CompletableFuture.completedFuture(Sizes.NONE));
+                        .orElseGet(() -> CompletableFuture.completedFuture(MeasuredSizes.NONE));
     }
 
-    private static CompletableFuture<Sizes> call(ManagedChannel channel, MetadataImage image) {
-        CompletableFuture<Sizes> answer = new CompletableFuture<>();
+    private static CompletableFuture<MeasuredSizes> call(
+            ManagedChannel channel, MetadataImage image) {
+        CompletableFuture<MeasuredSizes> answer = new CompletableFuture<>();
         var _ = answer.whenComplete((sizes, failure) -> channel.shutdownNow());
         MeasureDrainsRequest request =
                 MeasureDrainsRequest.newBuilder()
@@ -42,12 +43,12 @@ interface SizeSource {
                 .measureDrains(
                         request,
                         new StreamObserver<>() {
-                            private Sizes sizes = Sizes.NONE;
+                            private MeasuredSizes sizes = MeasuredSizes.NONE;
 
                             @Override
                             public void onNext(MeasureDrainsResponse response) {
                                 sizes =
-                                        SizesTranslator.toModel(
+                                        MeasuredSizesTranslator.toModel(
                                                 response.getSizesList(), response.getDisksList());
                             }
 

@@ -2,8 +2,8 @@
 package io.taffrail.controller.service;
 
 import io.taffrail.api.StatusTranslator;
-import io.taffrail.controller.decide.Command.NodeSoftware;
-import io.taffrail.controller.membership.Acquaintance;
+import io.taffrail.controller.decide.MetadataCommand.NodeSoftware;
+import io.taffrail.controller.membership.IntroductionClient;
 import io.taffrail.controller.membership.PeerConnections;
 import io.taffrail.controller.quorum.QuorumMember;
 import io.taffrail.model.HostPort;
@@ -55,7 +55,8 @@ final class SoftwareSurvey {
         if (member.apiAddress().isEmpty()) {
             return CompletableFuture.completedFuture(Optional.empty());
         }
-        return Acquaintance.askOnce(connections, HostPort.parse(member.apiAddress()), PATIENCE)
+        return IntroductionClient.askOnce(
+                        connections, HostPort.parse(member.apiAddress()), PATIENCE)
                 .handle((answer, failure) ->
                         Optional.ofNullable(answer)
                                 .filter(other -> other.name().equals(member.name()))

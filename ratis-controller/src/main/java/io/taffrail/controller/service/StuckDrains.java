@@ -3,9 +3,9 @@ package io.taffrail.controller.service;
 
 import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.HealthProblem;
-import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.DrainDecision;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.controller.placement.DiskShortage;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -19,7 +19,9 @@ final class StuckDrains {
 
     /** Returns a notice if no broker takes some of the replicas of a leaving broker. */
     static Optional<HealthProblem> withoutTarget(
-            ControllerState state, Command.DrainBroker drain, Predicate<BrokerEntry> mayGiveUp) {
+            ControllerState state,
+            MetadataCommand.DrainBroker drain,
+            Predicate<BrokerEntry> mayGiveUp) {
         List<PartitionEntry> stuck =
                 DrainDecision.stuck(
                         state, drain.brokerId(), drain.maxMoves(), mayGiveUp, drain.sizes());
@@ -37,7 +39,7 @@ final class StuckDrains {
                                         .formatted(drain.brokerId())));
     }
 
-    static HealthProblem notice(Command.DrainBroker drain, String advice) {
+    static HealthProblem notice(MetadataCommand.DrainBroker drain, String advice) {
         return HealthKind.DECOMMISSION_STUCK.problem(
                 "the decommissioning of broker %d cannot continue".formatted(drain.brokerId()),
                 advice);

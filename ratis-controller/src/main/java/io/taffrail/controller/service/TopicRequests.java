@@ -10,8 +10,8 @@ import io.taffrail.api.v1.CreatePartitionsRequest;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.DeleteTopicRequest;
 import io.taffrail.api.v1.ReplicaAssignment;
-import io.taffrail.controller.decide.Command;
-import io.taffrail.controller.ratis.TierCommands;
+import io.taffrail.controller.decide.MetadataCommand;
+import io.taffrail.controller.ratis.TierCommandTranslator;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
@@ -76,7 +76,7 @@ final class TopicRequests {
      * @throws IllegalArgumentException if the request has no change that this version knows
      * @throws io.grpc.StatusRuntimeException if the topic's id is invalid
      */
-    Command command(AdministerRequest request, MetadataImage image) {
+    MetadataCommand command(AdministerRequest request, MetadataImage image) {
         return switch (request.getChangeCase()) {
             case CREATE_TOPIC ->
                     create(request.getCreateTopic(), request.getWantedReplicas(), image);
@@ -88,10 +88,13 @@ final class TopicRequests {
             case ACCEPT_LOSSES -> MoveRequests.command(request.getAcceptLosses());
             case DECOMMISSION_BROKER -> MoveRequests.command(request.getDecommissionBroker());
             case UNREGISTER_BROKER ->
-                    new Command.UnregisterBroker(request.getUnregisterBroker().getBrokerId());
-            case REPLACE_DISK -> new Command.ReplaceDisk(request.getReplaceDisk().getNodeId());
+                    new MetadataCommand.UnregisterBroker(
+                            request.getUnregisterBroker().getBrokerId());
+            case REPLACE_DISK ->
+                    new MetadataCommand.ReplaceDisk(request.getReplaceDisk().getNodeId());
             case ALTER_ACCESS ->
-                    new Command.AlterAccess(AccessTranslator.toModel(request.getAlterAccess()));
+                    new MetadataCommand.AlterAccess(
+                            AccessTranslator.toModel(request.getAlterAccess()));
             case TIER -> tiers(request.getTier().getCommand());
             case FINALIZE_FEATURE_LEVEL, CHANGE_NOT_SET ->
                     throw new IllegalArgumentException(
@@ -99,18 +102,19 @@ final class TopicRequests {
         };
     }
 
-    private static Command tiers(TierCommand command) {
+    private static MetadataCommand tiers(TierCommand command) {
         var _ = settings(command.getRestore().getConfigsMap());
         command.getRestorePoint().getTopicsList().forEach(topic -> settings(topic.getConfigsMap()));
-        return TierCommands.toModel(command);
+        return TierCommandTranslator.toModel(command);
     }
 
-    private Command create(CreateTopicRequest request, int wantedReplicas, MetadataImage image) {
+    private MetadataCommand create(
+            CreateTopicRequest request, int wantedReplicas, MetadataImage image) {
         boolean placed = request.getAssignmentsCount() == 0;
         int partitions = request.getPartitionCount();
         int replicationFactor = request.getReplicationFactor();
         boolean followsCluster = placed && replicationFactor == 0 && defaultReplicationFactor == 0;
-        return new Command.CreateTopic(
+        return new MetadataCommand.CreateTopic(
                 topicIds.get(),
                 request.getTopic(),
                 placed && partitions == 0 ? defaultPartitions : partitions,
@@ -141,21 +145,21 @@ final class TopicRequests {
         return new TreeMap<>(given);
     }
 
-    private static Command delete(DeleteTopicRequest request) {
-        return new Command.DeleteTopic(
+    private static MetadataCommand delete(DeleteTopicRequest request) {
+        return new MetadataCommand.DeleteTopic(
                 request.getTopic(), MoveRequests.topicId(request.getTopicId()));
     }
 
-    private static Command alter(AlterTopicConfigRequest request) {
-        return new Command.AlterConfig(
+    private static MetadataCommand alter(AlterTopicConfigRequest request) {
+        return new MetadataCommand.AlterConfig(
                 request.getTopic(),
                 MoveRequests.topicId(request.getTopicId()),
                 settings(request.getConfigsMap()),
                 new TreeSet<>(request.getUnsetConfigsList()));
     }
 
-    private static Command createPartitions(CreatePartitionsRequest request) {
-        return new Command.CreatePartitions(
+    private static MetadataCommand createPartitions(CreatePartitionsRequest request) {
+        return new MetadataCommand.CreatePartitions(
                 request.getTopic(),
                 MoveRequests.topicId(request.getTopicId()),
                 request.getPartitionCount(),

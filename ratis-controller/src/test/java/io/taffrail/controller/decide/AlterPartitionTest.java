@@ -16,18 +16,19 @@ class AlterPartitionTest {
     private final History history = new History().brokers(1, 2, 3).topic(Map.of(), 1, 2, 3);
     private final PartitionEntry partition = history.partition();
 
-    private Command.Proposal with(int leaderEpoch, long partitionEpoch, Command.Proposal like) {
-        return new Command.Proposal(
+    private MetadataCommand.Proposal with(
+            int leaderEpoch, long partitionEpoch, MetadataCommand.Proposal like) {
+        return new MetadataCommand.Proposal(
                 like.topicId(), 0, leaderEpoch, partitionEpoch, like.isr(), like.recovered());
     }
 
-    private LogError refusal(Command.Proposal proposal) {
+    private LogError refusal(MetadataCommand.Proposal proposal) {
         return history.propose(proposal).refusal().orElseThrow().error();
     }
 
     @Test
     void aLeaderThatIsAheadFindsNoController() {
-        Command.Proposal proposal = history.proposal(partition, 1, 2);
+        MetadataCommand.Proposal proposal = history.proposal(partition, 1, 2);
         assertThat(refusal(with(partition.leaderEpoch() + 1, 0, proposal)))
                 .isEqualTo(LogError.NOT_CONTROLLER);
         assertThat(refusal(with(partition.leaderEpoch(), partition.partitionEpoch() + 1, proposal)))
@@ -38,21 +39,21 @@ class AlterPartitionTest {
     void anOldLeaderIsFenced() {
         history.fence(1);
         history.unfence(1);
-        Decision decision =
+        CommandResult decision =
                 history.apply(
-                        new Command.AlterPartition(
+                        new MetadataCommand.AlterPartition(
                                 1,
                                 history.epoch(1).orElseThrow(),
                                 List.of(history.proposal(partition, 1, 2)),
                                 new TreeSet<>()));
-        Reply.Proposed proposed = (Reply.Proposed) decision.reply();
+        CommandReply.Proposed proposed = (CommandReply.Proposed) decision.reply();
         assertThat(proposed.outcomes().get(0).refusal().orElseThrow().error())
                 .isEqualTo(LogError.STALE_EPOCH);
     }
 
     @Test
     void anOldPartitionEpochIsStale() {
-        Reply.ProposalOutcome made = history.propose(history.proposal(partition, 1, 2));
+        CommandReply.ProposalOutcome made = history.propose(history.proposal(partition, 1, 2));
         assertThat(made.partitionEpoch()).hasValue(partition.partitionEpoch() + 1);
         assertThat(refusal(history.proposal(partition, 1, 3))).isEqualTo(LogError.STALE_EPOCH);
     }
@@ -60,8 +61,8 @@ class AlterPartitionTest {
     /** P9: a leader withdraws its earlier proposal by proposing the present ISR. */
     @Test
     void theSameIsrMakesANewPartitionEpochToo() {
-        Command.Proposal pending = history.proposal(partition, 1, 2);
-        Reply.ProposalOutcome made = history.propose(history.proposal(partition, 1, 2, 3));
+        MetadataCommand.Proposal pending = history.proposal(partition, 1, 2);
+        CommandReply.ProposalOutcome made = history.propose(history.proposal(partition, 1, 2, 3));
         assertThat(made.partitionEpoch()).hasValue(partition.partitionEpoch() + 1);
         assertThat(history.partition().leaderEpoch()).isEqualTo(partition.leaderEpoch());
         assertThat(refusal(pending)).isEqualTo(LogError.STALE_EPOCH);
@@ -91,7 +92,7 @@ class AlterPartitionTest {
         history.fence(3);
         assertThat(history.propose(history.proposal(history.partition(), 1, 2, 3)).ineligible())
                 .containsExactly(3);
-        Command.Proposal old = history.proposal(history.partition(), 1, 2, 3);
+        MetadataCommand.Proposal old = history.proposal(history.partition(), 1, 2, 3);
         history.register(3);
         history.unfence(3);
         assertThat(history.propose(old).ineligible()).containsExactly(3);
@@ -99,8 +100,9 @@ class AlterPartitionTest {
 
     @Test
     void aBrokerOfAnotherEpochIsRefusedWhole() {
-        Decision decision =
-                history.apply(new Command.AlterPartition(1, 99, List.of(), new TreeSet<>()));
+        CommandResult decision =
+                history.apply(
+                        new MetadataCommand.AlterPartition(1, 99, List.of(), new TreeSet<>()));
         assertThat(decision.refusal().orElseThrow().error()).isEqualTo(LogError.STALE_EPOCH);
     }
 }

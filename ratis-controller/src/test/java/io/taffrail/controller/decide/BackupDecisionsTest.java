@@ -13,11 +13,11 @@ import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.PartitionerType;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.tier.BackupChange;
+import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.model.tier.BackupPoint;
-import io.taffrail.model.tier.Backups;
-import io.taffrail.model.tier.PointTerms;
+import io.taffrail.model.tier.PendingRestoreRange;
+import io.taffrail.model.tier.RecoveryPointRetentionTerms;
 import io.taffrail.model.tier.TierChange;
-import io.taffrail.model.tier.Unfilled;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -35,15 +35,15 @@ class BackupDecisionsTest {
         return new BackupPoint(new UUID(1, 1), number, number * 1_000);
     }
 
-    private static Decision ask(History of, BackupRequest request) {
-        return of.apply(new Command.ChangeTiers(new TierRequest.Backup(request)));
+    private static CommandResult ask(History of, BackupRequest request) {
+        return of.apply(new MetadataCommand.ChangeTiers(new TierRequest.Backup(request)));
     }
 
     private String refusal(BackupRequest request) {
         return ask(history, request).refusal().map(LogFailure::message).orElse("");
     }
 
-    private Backups backups() {
+    private BackupMetadata backups() {
         return history.state().image().tiers().backups();
     }
 
@@ -100,7 +100,8 @@ class BackupDecisionsTest {
 
     @Test
     void aThinnedPointIsReplacedByALaterOneWhichKeepsItsTerms() {
-        Optional<PointTerms> terms = Optional.of(new PointTerms(7, 8, true));
+        Optional<RecoveryPointRetentionTerms> terms =
+                Optional.of(new RecoveryPointRetentionTerms(7, 8, true));
         long[] numbers = new long[4];
         for (int i = 0; i < numbers.length; i++) {
             numbers[i] = begin();
@@ -122,7 +123,8 @@ class BackupDecisionsTest {
 
     @Test
     void attemptsFollowARetirementWhileTheTimeOfTheLogStandsStill() {
-        Command begin = new Command.ChangeTiers(new TierRequest.Backup(new BackupRequest.Begin()));
+        MetadataCommand begin =
+                new MetadataCommand.ChangeTiers(new TierRequest.Backup(new BackupRequest.Begin()));
         MetadataVersion at = History.at(history.commands().size());
         long aheadMs = 1_000_000_000;
         ControllerState ahead =
@@ -131,7 +133,7 @@ class BackupDecisionsTest {
         MetadataVersion next = History.at(history.commands().size() + 1);
         ControllerState corrected = ahead.after(ahead.decide(begin, next, 1_000), next);
 
-        Backups backups = corrected.image().tiers().backups();
+        BackupMetadata backups = corrected.image().tiers().backups();
         assertThat(backups.mayNeedTierRetiredAt(aheadMs)).isFalse();
         assertThat(backups.mayNeedTierRetiredAt(corrected.ledger().lastTimeMs())).isTrue();
     }
@@ -147,9 +149,10 @@ class BackupDecisionsTest {
         long abandoned = LongStream.range(0, 5).map(any -> begin()).max().orElseThrow();
         MetadataVersion at = History.at(history.commands().size());
 
-        Decision later =
+        CommandResult later =
                 snapshot.decide(
-                        new Command.ChangeTiers(new TierRequest.Backup(new BackupRequest.Begin())),
+                        new MetadataCommand.ChangeTiers(
+                                new TierRequest.Backup(new BackupRequest.Begin())),
                         at,
                         60_000);
 
@@ -164,7 +167,7 @@ class BackupDecisionsTest {
         assertThat(history.partition().leaderEpoch()).isEqualTo(1_000_005);
         assertThat(history.state().ledger().nextProducerId()).isGreaterThan(1_000_000_000);
         assertThat(backups().unfilledOf(history.topicId(), 0))
-                .hasValue(new Unfilled(POINT, 0, 100, Optional.empty()));
+                .hasValue(new PendingRestoreRange(POINT, 0, 100, Optional.empty()));
     }
 
     @Test
@@ -194,7 +197,7 @@ class BackupDecisionsTest {
         ask(history, takeOver(0, true));
         ask(history, filled(history.partition().leaderEpoch() - 1));
         assertThat(backups().unfilledOf(history.topicId(), 0))
-                .hasValue(new Unfilled(POINT, 30, 100, Optional.empty()));
+                .hasValue(new PendingRestoreRange(POINT, 30, 100, Optional.empty()));
 
         ask(history, filled(history.partition().leaderEpoch()));
 
@@ -245,10 +248,10 @@ class BackupDecisionsTest {
         assertThat(backups().awaits(topicId)).isTrue();
         MetadataVersion at = History.at(history.commands().size());
 
-        Decision later =
+        CommandResult later =
                 history.state()
                         .decide(
-                                new Command.ChangeTiers(
+                                new MetadataCommand.ChangeTiers(
                                         new TierRequest.Backup(new BackupRequest.Begin())),
                                 at,
                                 backups().awaited().sinceMs() + 3_600_001);
@@ -261,7 +264,7 @@ class BackupDecisionsTest {
     void aCopyRemembersWhichTopicOfThePointItFetches() {
         assertThat(refusal(undelete(Optional.of("original"), false))).isEmpty();
 
-        assertThat(backups().unfilledOf(history.topicId(), 0).flatMap(Unfilled::copyOf))
+        assertThat(backups().unfilledOf(history.topicId(), 0).flatMap(PendingRestoreRange::copyOf))
                 .hasValue("original");
     }
 

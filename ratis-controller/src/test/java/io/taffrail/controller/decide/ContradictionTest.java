@@ -194,15 +194,15 @@ class ContradictionTest {
         var _ = elect(unclean, OptionalInt.of(leader));
     }
 
-    private Reply.PartitionOutcome elect(boolean unclean, OptionalInt leader) {
-        Decision decision =
+    private CommandReply.PartitionOutcome elect(boolean unclean, OptionalInt leader) {
+        CommandResult decision =
                 history.apply(
-                        new Command.ElectLeaders(
+                        new MetadataCommand.ElectLeaders(
                                 unclean,
                                 List.of(
-                                        new Command.PartitionSelector(
+                                        new MetadataCommand.PartitionSelector(
                                                 History.TOPIC, Optional.of(history.topicId()), 0)),
                                 leader));
-        return ((Reply.Changed) decision.reply()).outcomes().get(0);
+        return ((CommandReply.Changed) decision.reply()).outcomes().get(0);
     }
 }

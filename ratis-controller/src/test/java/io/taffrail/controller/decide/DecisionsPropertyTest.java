@@ -26,7 +26,7 @@ class DecisionsPropertyTest {
         History history = RandomHistory.run(seed, 150);
         ControllerState replayed = ControllerState.EMPTY;
         for (int i = 0; i < history.commands().size(); i++) {
-            Decision decision =
+            CommandResult decision =
                     replayed.decide(
                             history.commands().get(i), History.at(i), History.timeMs(i + 1L));
             replayed = replayed.after(decision, History.at(i));

@@ -7,7 +7,7 @@ import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.ReplicaFault;
-import io.taffrail.model.cluster.StandIn;
+import io.taffrail.model.cluster.StandInDirectory;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -22,7 +22,7 @@ class DirectoryReturnTest {
     private void failDisks(int... brokerIds) {
         for (int id : brokerIds) {
             history.apply(
-                    new Command.ChangeBrokerState(
+                    new MetadataCommand.ChangeBrokerState(
                             id,
                             history.epoch(id).orElseThrow(),
                             false,
@@ -36,22 +36,22 @@ class DirectoryReturnTest {
     }
 
     /** Restarts a broker, and returns the registration with which it opens its second session. */
-    private Command.RegisterBroker restart(int id) {
+    private MetadataCommand.RegisterBroker restart(int id) {
         history.registerAfterCleanStop(id);
         return History.registration(
                 id, history.epoch(id), OptionalLong.empty(), true, broker(id).incarnationId());
     }
 
     /** Takes step 1 as the builds of level 2 did, and then the steps that this build finishes. */
-    private void takeSteps(Command.RegisterBroker process) {
+    private void takeSteps(MetadataCommand.RegisterBroker process) {
         registerStandIn(process.brokerId());
         finishSteps(process);
     }
 
     private void registerStandIn(int id) {
-        DirectoryId standIn = StandIn.of(History.directory(id));
-        Command.DirectoryClaim empty =
-                new Command.DirectoryClaim(
+        DirectoryId standIn = StandInDirectory.of(History.directory(id));
+        MetadataCommand.DirectoryClaim empty =
+                new MetadataCommand.DirectoryClaim(
                         standIn, OptionalLong.empty(), OptionalLong.empty(), false);
         assertThat(
                         history.apply(
@@ -61,8 +61,8 @@ class DirectoryReturnTest {
                 .isEmpty();
     }
 
-    private void finishSteps(Command.RegisterBroker process) {
-        Optional<Command> step = DirectoryReturn.proceed(history.state(), process);
+    private void finishSteps(MetadataCommand.RegisterBroker process) {
+        Optional<MetadataCommand> step = DirectoryReturn.proceed(history.state(), process);
         while (step.isPresent()) {
             assertThat(history.apply(step.get()).refusal()).isEmpty();
             step = DirectoryReturn.proceed(history.state(), process);
@@ -109,10 +109,10 @@ class DirectoryReturnTest {
     void aReturnThatBeganBeforeAMigrationEndsAfterIt() {
         history.brokers(1).topic(Map.of(), 1);
         failDisks(1);
-        Command.RegisterBroker process = restart(1);
+        MetadataCommand.RegisterBroker process = restart(1);
         registerStandIn(1);
 
-        history.apply(new Command.Migrate());
+        history.apply(new MetadataCommand.Migrate());
         finishSteps(process);
         unfenceAndElect(1);
 
@@ -126,7 +126,7 @@ class DirectoryReturnTest {
         history.report(1, ReplicaFault.CORRUPT);
         failDisks(1);
 
-        history.apply(new Command.Migrate());
+        history.apply(new MetadataCommand.Migrate());
         history.registerAfterCleanStop(1);
         history.unfence(1);
         assertThat(history.partition().leader()).hasValue(1);

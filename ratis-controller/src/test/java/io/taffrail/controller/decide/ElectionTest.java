@@ -42,7 +42,7 @@ class ElectionTest {
 
     @Test
     void theSameProcessKeepsItsEpoch() {
-        Command.RegisterBroker register =
+        MetadataCommand.RegisterBroker register =
                 History.registration(
                         1,
                         OptionalLong.empty(),
@@ -50,9 +50,10 @@ class ElectionTest {
                         false,
                         new java.util.UUID(1, 1));
         history.apply(register);
-        Decision again = history.apply(register);
+        CommandResult again = history.apply(register);
         assertThat(again.changes()).isEmpty();
-        assertThat(again.reply()).isEqualTo(new Reply.Registered(history.epoch(1).orElseThrow()));
+        assertThat(again.reply())
+                .isEqualTo(new CommandReply.Registered(history.epoch(1).orElseThrow()));
     }
 
     /**
@@ -63,24 +64,24 @@ class ElectionTest {
     void aRegistrationThatComesLateIsToldOfThePresentOne() {
         history.brokers(1).topic(PLAIN, 1);
         OptionalLong known = history.epoch(1);
-        Command.RegisterBroker late = registration(1, known, 77);
+        MetadataCommand.RegisterBroker late = registration(1, known, 77);
         history.register(1);
         history.unfence(1);
         long present = history.epoch(1).orElseThrow();
-        Decision decision = history.apply(late);
+        CommandResult decision = history.apply(late);
         assertThat(decision.refusal().orElseThrow().error()).isEqualTo(LogError.STALE_EPOCH);
         assertThat(decision.refusal().orElseThrow().metadata())
                 .containsEntry("current_epoch", Long.toString(present));
         assertLed(OptionalInt.of(1), List.of(1), List.of());
-        Decision again = history.apply(registration(1, OptionalLong.of(present), 77));
+        CommandResult again = history.apply(registration(1, OptionalLong.of(present), 77));
         assertThat(again.refusal()).isEmpty();
     }
 
-    private static Command.RegisterBroker registration(
+    private static MetadataCommand.RegisterBroker registration(
             int brokerId, OptionalLong replaces, int incarnation) {
         return History.registration(
                 brokerId,
-                new Command.DirectoryClaim(
+                new MetadataCommand.DirectoryClaim(
                         History.directory(brokerId), replaces, OptionalLong.empty(), false),
                 false,
                 replaces,
@@ -137,21 +138,21 @@ class ElectionTest {
     @Test
     void aDiskThatIsNotMountedKeepsTheBrokerOut() {
         history.brokers(1).topic(PLAIN, 1);
-        Command.RegisterBroker other =
+        MetadataCommand.RegisterBroker other =
                 History.registration(
                         1,
                         OptionalLong.empty(),
                         OptionalLong.empty(),
                         false,
                         new java.util.UUID(9, 9));
-        Command.RegisterBroker elsewhere =
-                new Command.RegisterBroker(
+        MetadataCommand.RegisterBroker elsewhere =
+                new MetadataCommand.RegisterBroker(
                         1,
                         other.incarnationId(),
                         other.endpoints(),
                         other.rack(),
                         List.of(
-                                new Command.DirectoryClaim(
+                                new MetadataCommand.DirectoryClaim(
                                         History.directory(77),
                                         OptionalLong.empty(),
                                         OptionalLong.empty(),
@@ -161,14 +162,15 @@ class ElectionTest {
                         "test",
                         false,
                         OptionalLong.empty());
-        Decision decision = history.apply(elsewhere);
+        CommandResult decision = history.apply(elsewhere);
         assertThat(decision.refusal().orElseThrow().message()).contains("mount that disk");
         assertLed(OptionalInt.of(1), List.of(1), List.of());
     }
 
     @Test
     void aControllerThatLostItsStateRefusesBrokersOfBefore() {
-        Decision decision = history.register(1, OptionalLong.of(500), OptionalLong.empty(), true);
+        CommandResult decision =
+                history.register(1, OptionalLong.of(500), OptionalLong.empty(), true);
         assertThat(decision.refusal().orElseThrow().message()).contains("lost their state");
     }
 
@@ -209,8 +211,8 @@ class ElectionTest {
     void aFenceOfAnotherTermOrRegistrationIsVoid() {
         history.brokers(1);
         long epoch = history.epoch(1).orElseThrow();
-        history.apply(new Command.FenceBroker(1, epoch, history.term() - 1));
-        history.apply(new Command.FenceBroker(1, epoch - 1, history.term()));
+        history.apply(new MetadataCommand.FenceBroker(1, epoch, history.term() - 1));
+        history.apply(new MetadataCommand.FenceBroker(1, epoch - 1, history.term()));
         assertThat(history.isFenced(1)).isFalse();
         history.fence(1);
         assertThat(history.isFenced(1)).isTrue();
@@ -220,7 +222,7 @@ class ElectionTest {
     @Test
     void aShrinkThatRacesWithAHigherMinimumIsRefused() {
         history.brokers(1, 2).topic(Map.of("min.insync.replicas", "1"), 1, 2);
-        Command.Proposal shrink = history.proposal(history.partition(), 1);
+        MetadataCommand.Proposal shrink = history.proposal(history.partition(), 1);
         history.alter(Map.of("min.insync.replicas", "2"));
         assertThat(history.propose(shrink).refusal().orElseThrow().error())
                 .isEqualTo(LogError.STALE_EPOCH);
@@ -258,8 +260,8 @@ class ElectionTest {
     @Test
     void leadershipMovesToThoseWhoCannotReachTheLeader() {
         history.brokers(1, 2, 3).topic(PLAIN, 1, 2, 3);
-        Command.Proposal alone = history.proposal(history.partition(), 1);
-        Reply.ProposalOutcome outcome = history.propose(alone, new TreeSet<>(List.of(2, 3)));
+        MetadataCommand.Proposal alone = history.proposal(history.partition(), 1);
+        CommandReply.ProposalOutcome outcome = history.propose(alone, new TreeSet<>(List.of(2, 3)));
         assertThat(outcome.refusal().orElseThrow().error()).isEqualTo(LogError.NOT_LEADER);
         assertLed(OptionalInt.of(2), List.of(1, 2, 3), List.of());
     }
@@ -287,8 +289,8 @@ class ElectionTest {
                 .isEmpty();
     }
 
-    private Command readOnly(int brokerId) {
-        return new Command.ChangeBrokerState(
+    private MetadataCommand readOnly(int brokerId) {
+        return new MetadataCommand.ChangeBrokerState(
                 brokerId,
                 history.epoch(brokerId).orElseThrow(),
                 true,
@@ -301,7 +303,7 @@ class ElectionTest {
     void aFailedDirectoryLosesItsLeadershipsUntilARestart() {
         history.brokers(1, 2).topic(Map.of("min.insync.replicas", "1"), 1, 2);
         history.apply(
-                new Command.ChangeBrokerState(
+                new MetadataCommand.ChangeBrokerState(
                         1,
                         history.epoch(1).orElseThrow(),
                         false,
@@ -320,9 +322,11 @@ class ElectionTest {
     @Test
     void controlledShutdownLeavesTheIsrAndTheLastOneIsRemembered() {
         history.brokers(1, 2).topic(Map.of("min.insync.replicas", "1"), 1, 2);
-        history.apply(new Command.BeginControlledShutdown(1, history.epoch(1).orElseThrow()));
+        history.apply(
+                new MetadataCommand.BeginControlledShutdown(1, history.epoch(1).orElseThrow()));
         assertLed(OptionalInt.of(2), List.of(2), List.of());
-        history.apply(new Command.BeginControlledShutdown(2, history.epoch(2).orElseThrow()));
+        history.apply(
+                new MetadataCommand.BeginControlledShutdown(2, history.epoch(2).orElseThrow()));
         assertLed(OptionalInt.empty(), List.of(), List.of(2));
     }
 
@@ -341,10 +345,10 @@ class ElectionTest {
     void damageMovesLeadershipUnlessNothingElseIsLeft() {
         history.brokers(1, 2).topic(Map.of("min.insync.replicas", "1"), 1, 2);
         assertThat(history.report(1, ReplicaFault.CORRUPT).reply())
-                .isEqualTo(new Reply.Reported(true));
+                .isEqualTo(new CommandReply.Reported(true));
         assertLed(OptionalInt.of(2), List.of(2), List.of());
         assertThat(history.report(2, ReplicaFault.CORRUPT).reply())
-                .isEqualTo(new Reply.Reported(false));
+                .isEqualTo(new CommandReply.Reported(false));
         assertLed(OptionalInt.of(2), List.of(2), List.of());
     }
 
@@ -438,8 +442,8 @@ class ElectionTest {
         assertLed(OptionalInt.of(2), List.of(2), List.of());
     }
 
-    private static Command.SuspectLog suspect(int lastEpoch, long logEndOffset) {
-        return new Command.SuspectLog(OptionalInt.of(lastEpoch), logEndOffset);
+    private static MetadataCommand.SuspectLog suspect(int lastEpoch, long logEndOffset) {
+        return new MetadataCommand.SuspectLog(OptionalInt.of(lastEpoch), logEndOffset);
     }
 
     /** P7. */
@@ -452,9 +456,9 @@ class ElectionTest {
         assertLed(OptionalInt.of(1), List.of(1), List.of());
         assertThat(history.partition().recovering()).isTrue();
         PartitionEntry partition = history.partition();
-        Command.Proposal proposal = history.proposal(partition, 1);
+        MetadataCommand.Proposal proposal = history.proposal(partition, 1);
         history.propose(
-                new Command.Proposal(
+                new MetadataCommand.Proposal(
                         proposal.topicId(),
                         0,
                         proposal.leaderEpoch(),

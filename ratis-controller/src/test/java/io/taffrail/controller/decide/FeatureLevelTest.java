@@ -3,8 +3,8 @@ package io.taffrail.controller.decide;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.controller.decide.Command.FinalizeFeatureLevel;
-import io.taffrail.controller.decide.Command.NodeSoftware;
+import io.taffrail.controller.decide.MetadataCommand.FinalizeFeatureLevel;
+import io.taffrail.controller.decide.MetadataCommand.NodeSoftware;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessRule;
@@ -16,7 +16,7 @@ import org.junit.jupiter.api.Test;
 class FeatureLevelTest {
     private final History history = new History(FeatureLevel.MIN);
 
-    private Decision raise(NodeSoftware... controllers) {
+    private CommandResult raise(NodeSoftware... controllers) {
         return history.apply(new FinalizeFeatureLevel(FeatureLevel.MAX, List.of(controllers)));
     }
 
@@ -54,16 +54,16 @@ class FeatureLevelTest {
     @Test
     void aMigrationIgnoresOlderBrokersButAFinalizeDoesNot() {
         history.releasedBroker(1);
-        assertThat(history.apply(new Command.Migrate()).refusal()).isEmpty();
+        assertThat(history.apply(new MetadataCommand.Migrate()).refusal()).isEmpty();
         assertThat(level()).isEqualTo(FeatureLevel.SERVED);
-        assertThat(history.apply(new Command.Migrate()).changes()).isEmpty();
+        assertThat(history.apply(new MetadataCommand.Migrate()).changes()).isEmpty();
         assertThat(raise().refusal().orElseThrow().message()).contains("node 1 (version released");
     }
 
     @Test
     void neverFalls() {
         raise();
-        history.apply(new Command.Migrate());
+        history.apply(new MetadataCommand.Migrate());
         history.apply(new FinalizeFeatureLevel(FeatureLevel.MIN, List.of()));
         assertThat(level()).isEqualTo(FeatureLevel.MAX);
     }
@@ -71,7 +71,7 @@ class FeatureLevelTest {
     @Test
     void anOlderBrokerCannotJoinAfterwards() {
         assertThat(history.releasedBroker(1).refusal()).isEmpty();
-        history.apply(new Command.UnregisterBroker(1));
+        history.apply(new MetadataCommand.UnregisterBroker(1));
         raise();
         assertThat(history.releasedBroker(2).refusal().map(LogFailure::message).orElseThrow())
                 .contains("the cluster is at feature level " + FeatureLevel.MAX)
@@ -81,8 +81,9 @@ class FeatureLevelTest {
 
     @Test
     void rulesWaitForTheLevelAndAreStoredOnce() {
-        Command add =
-                new Command.AlterAccess(AccessChange.add(AccessRule.parse("*", "read", "topic:t")));
+        MetadataCommand add =
+                new MetadataCommand.AlterAccess(
+                        AccessChange.add(AccessRule.parse("*", "read", "topic:t")));
         assertThat(history.apply(add).refusal().orElseThrow().message())
                 .contains("taffrail cluster finalize");
 

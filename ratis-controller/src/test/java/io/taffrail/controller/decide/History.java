@@ -34,7 +34,7 @@ public final class History {
 
     private static final long TERM = 3;
 
-    private final List<Command> commands = new ArrayList<>();
+    private final List<MetadataCommand> commands = new ArrayList<>();
     private ControllerState state = ControllerState.EMPTY;
     private MetadataImage followed = MetadataImage.EMPTY;
     private long index;
@@ -47,7 +47,7 @@ public final class History {
 
     /** Creates a log that starts with this feature level. */
     public History(int featureLevel) {
-        apply(new Command.FinalizeFeatureLevel(featureLevel, List.of()));
+        apply(new MetadataCommand.FinalizeFeatureLevel(featureLevel, List.of()));
     }
 
     public ControllerState state() {
@@ -55,7 +55,7 @@ public final class History {
     }
 
     /** Returns all applied commands, in order. */
-    public List<Command> commands() {
+    public List<MetadataCommand> commands() {
         return commands;
     }
 
@@ -64,11 +64,11 @@ public final class History {
         return new MetadataVersion(TERM, position + 1L);
     }
 
-    public Decision apply(Command command) {
+    public CommandResult apply(MetadataCommand command) {
         index++;
         MetadataVersion at = new MetadataVersion(TERM, index);
         commands.add(command);
-        Decision decision = state.decide(command, at, timeMs(index));
+        CommandResult decision = state.decide(command, at, timeMs(index));
         ControllerState after = state.after(decision, at);
         for (MetadataChange change : decision.changes()) {
             followed = followed.apply(change);
@@ -93,19 +93,20 @@ public final class History {
         return new DirectoryId(new UUID(0xd, brokerId));
     }
 
-    Decision register(int brokerId) {
+    CommandResult register(int brokerId) {
         return register(brokerId, epoch(brokerId), OptionalLong.empty(), false);
     }
 
-    Decision registerAfterCleanStop(int brokerId) {
+    CommandResult registerAfterCleanStop(int brokerId) {
         return register(brokerId, epoch(brokerId), epoch(brokerId), false);
     }
 
-    Decision register(int brokerId, OptionalLong stored, OptionalLong clean, boolean sameBoot) {
+    CommandResult register(
+            int brokerId, OptionalLong stored, OptionalLong clean, boolean sameBoot) {
         return apply(registration(brokerId, stored, clean, sameBoot, new UUID(1, nextUuid++)));
     }
 
-    static Command.RegisterBroker registration(
+    static MetadataCommand.RegisterBroker registration(
             int brokerId,
             OptionalLong stored,
             OptionalLong clean,
@@ -113,19 +114,19 @@ public final class History {
             UUID incarnation) {
         return registration(
                 brokerId,
-                new Command.DirectoryClaim(directory(brokerId), stored, clean, sameBoot),
+                new MetadataCommand.DirectoryClaim(directory(brokerId), stored, clean, sameBoot),
                 false,
                 OptionalLong.empty(),
                 incarnation);
     }
 
-    static Command.RegisterBroker registration(
+    static MetadataCommand.RegisterBroker registration(
             int brokerId,
-            Command.DirectoryClaim directory,
+            MetadataCommand.DirectoryClaim directory,
             boolean replaceLostDisk,
             OptionalLong replaces,
             UUID incarnation) {
-        return new Command.RegisterBroker(
+        return new MetadataCommand.RegisterBroker(
                 brokerId,
                 incarnation,
                 List.of(
@@ -147,21 +148,23 @@ public final class History {
                 .orElse(OptionalLong.empty());
     }
 
-    Decision fence(int brokerId) {
-        return apply(new Command.FenceBroker(brokerId, epoch(brokerId).orElseThrow(), TERM));
+    CommandResult fence(int brokerId) {
+        return apply(
+                new MetadataCommand.FenceBroker(brokerId, epoch(brokerId).orElseThrow(), TERM));
     }
 
-    Decision unfence(int brokerId) {
-        return apply(new Command.UnfenceBroker(brokerId, epoch(brokerId).orElseThrow(), TERM));
+    CommandResult unfence(int brokerId) {
+        return apply(
+                new MetadataCommand.UnfenceBroker(brokerId, epoch(brokerId).orElseThrow(), TERM));
     }
 
     /** Registers a broker of the released build. */
-    Decision releasedBroker(int brokerId) {
-        Command.RegisterBroker present =
+    CommandResult releasedBroker(int brokerId) {
+        MetadataCommand.RegisterBroker present =
                 registration(
                         brokerId, epoch(brokerId), epoch(brokerId), false, new UUID(1, nextUuid++));
         return apply(
-                new Command.RegisterBroker(
+                new MetadataCommand.RegisterBroker(
                         brokerId,
                         present.incarnationId(),
                         present.endpoints(),
@@ -185,9 +188,9 @@ public final class History {
 
     /** Creates {@value #TOPIC} with one partition on these brokers. */
     public History topic(Map<String, String> configs, Integer... replicas) {
-        Decision decision =
+        CommandResult decision =
                 apply(
-                        new Command.CreateTopic(
+                        new MetadataCommand.CreateTopic(
                                 new TopicId(7, nextUuid++),
                                 TOPIC,
                                 0,
@@ -206,14 +209,14 @@ public final class History {
         return state.image().topic(TOPIC).orElseThrow().partition(0).orElseThrow();
     }
 
-    Decision report(int brokerId, ReplicaFault fault) {
-        return report(brokerId, fault, new Command.SuspectLog(OptionalInt.empty(), 0));
+    CommandResult report(int brokerId, ReplicaFault fault) {
+        return report(brokerId, fault, new MetadataCommand.SuspectLog(OptionalInt.empty(), 0));
     }
 
-    Decision report(int brokerId, ReplicaFault fault, Command.SuspectLog log) {
+    CommandResult report(int brokerId, ReplicaFault fault, MetadataCommand.SuspectLog log) {
         PartitionEntry partition = partition();
         return apply(
-                new Command.ReportReplica(
+                new MetadataCommand.ReportReplica(
                         partition.topicId(),
                         0,
                         partition.leaderEpoch(),
@@ -223,18 +226,18 @@ public final class History {
                         log));
     }
 
-    Decision alter(Map<String, String> set) {
+    CommandResult alter(Map<String, String> set) {
         return apply(
-                new Command.AlterConfig(
+                new MetadataCommand.AlterConfig(
                         TOPIC, Optional.empty(), new TreeMap<>(set), new TreeSet<>()));
     }
 
-    Command.Proposal proposal(PartitionEntry partition, Integer... isr) {
-        List<Command.IsrMember> members = new ArrayList<>();
+    MetadataCommand.Proposal proposal(PartitionEntry partition, Integer... isr) {
+        List<MetadataCommand.IsrMember> members = new ArrayList<>();
         for (int brokerId : isr) {
-            members.add(new Command.IsrMember(brokerId, epoch(brokerId).orElse(-1)));
+            members.add(new MetadataCommand.IsrMember(brokerId, epoch(brokerId).orElse(-1)));
         }
-        return new Command.Proposal(
+        return new MetadataCommand.Proposal(
                 partition.topicId(),
                 partition.partition(),
                 partition.leaderEpoch(),
@@ -243,17 +246,18 @@ public final class History {
                 false);
     }
 
-    Reply.ProposalOutcome propose(Command.Proposal proposal) {
+    CommandReply.ProposalOutcome propose(MetadataCommand.Proposal proposal) {
         return propose(proposal, new TreeSet<>());
     }
 
-    Reply.ProposalOutcome propose(Command.Proposal proposal, SortedSet<Integer> cutOff) {
+    CommandReply.ProposalOutcome propose(
+            MetadataCommand.Proposal proposal, SortedSet<Integer> cutOff) {
         int leader = partition().leader().orElseThrow();
-        Decision decision =
+        CommandResult decision =
                 apply(
-                        new Command.AlterPartition(
+                        new MetadataCommand.AlterPartition(
                                 leader, epoch(leader).orElseThrow(), List.of(proposal), cutOff));
-        return ((Reply.Proposed) decision.reply()).outcomes().get(0);
+        return ((CommandReply.Proposed) decision.reply()).outcomes().get(0);
     }
 
     boolean isFenced(int brokerId) {

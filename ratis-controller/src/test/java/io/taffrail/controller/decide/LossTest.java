@@ -22,21 +22,21 @@ import org.junit.jupiter.params.provider.CsvSource;
 
 /** Tests that no loss of acknowledged records stays hidden from the operator (I10). */
 class LossTest {
-    private static final List<Command.PartitionSelector> PARTITION =
-            List.of(new Command.PartitionSelector(History.TOPIC, Optional.empty(), 0));
+    private static final List<MetadataCommand.PartitionSelector> PARTITION =
+            List.of(new MetadataCommand.PartitionSelector(History.TOPIC, Optional.empty(), 0));
 
     private History history = new History();
 
-    private static Command.SuspectLog shortened(long end) {
-        return new Command.SuspectLog(OptionalInt.of(0), end, true);
+    private static MetadataCommand.SuspectLog shortened(long end) {
+        return new MetadataCommand.SuspectLog(OptionalInt.of(0), end, true);
     }
 
-    private static Command.SuspectLog torn(long end) {
-        return new Command.SuspectLog(OptionalInt.of(0), end);
+    private static MetadataCommand.SuspectLog torn(long end) {
+        return new MetadataCommand.SuspectLog(OptionalInt.of(0), end);
     }
 
     /** Restarts the brokers from 1 on together, each with a suspect log. */
-    private void restart(Command.SuspectLog... logs) {
+    private void restart(MetadataCommand.SuspectLog... logs) {
         for (int id = 1; id <= logs.length; id++) {
             history.register(id);
         }
@@ -47,8 +47,9 @@ class LossTest {
     }
 
     private Optional<LogError> accept() {
-        Reply.Changed reply =
-                (Reply.Changed) history.apply(new Command.AcceptLoss(PARTITION)).reply();
+        CommandReply.Changed reply =
+                (CommandReply.Changed)
+                        history.apply(new MetadataCommand.AcceptLoss(PARTITION)).reply();
         return reply.outcomes().get(0).refusal().map(LogFailure::error);
     }
 
@@ -77,7 +78,7 @@ class LossTest {
     void anOperatorMayChooseTheShorterSuspect() {
         history.brokers(1, 2).topic(Map.of(), 1, 2);
         restart(shortened(5), shortened(7));
-        history.apply(new Command.ElectLeaders(true, PARTITION, OptionalInt.of(1)));
+        history.apply(new MetadataCommand.ElectLeaders(true, PARTITION, OptionalInt.of(1)));
         assertThat(history.partition().leader()).hasValue(1);
         assertThat(history.partition().loss()).isEmpty();
     }
@@ -116,7 +117,7 @@ class LossTest {
     void theLastFailedDiskLeavesAMarkUnlessItWasForced(String flush, boolean marked) {
         history.brokers(1).topic(Map.of("flush", flush), 1);
         history.apply(
-                new Command.ChangeBrokerState(
+                new MetadataCommand.ChangeBrokerState(
                         1,
                         history.epoch(1).orElseThrow(),
                         false,
@@ -161,7 +162,7 @@ class LossTest {
         int known = history.partition().leaderEpoch();
         history.fence(1);
         history.apply(
-                new Command.ReportReplica(
+                new MetadataCommand.ReportReplica(
                         history.topicId(),
                         0,
                         known,
@@ -205,6 +206,6 @@ class LossTest {
         restart(shortened(5));
         assertThat(history.partition().leader()).hasValue(1);
         assertThat(history.partition().loss()).isEmpty();
-        assertThat(history.apply(new Command.AcceptLoss(PARTITION)).refusal()).isPresent();
+        assertThat(history.apply(new MetadataCommand.AcceptLoss(PARTITION)).refusal()).isPresent();
     }
 }

@@ -3,8 +3,8 @@ package io.taffrail.controller.decide;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.controller.decide.Reply.PartitionOutcome;
-import io.taffrail.controller.placement.Sizes;
+import io.taffrail.controller.decide.CommandReply.PartitionOutcome;
+import io.taffrail.controller.placement.MeasuredSizes;
 import io.taffrail.model.LogError;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -36,15 +36,17 @@ class MoveTest {
         sixBrokers();
     }
 
-    private static Command.PartitionSelector partitionZero() {
-        return new Command.PartitionSelector(History.TOPIC, Optional.empty(), 0);
+    private static MetadataCommand.PartitionSelector partitionZero() {
+        return new MetadataCommand.PartitionSelector(History.TOPIC, Optional.empty(), 0);
     }
 
     private PartitionOutcome move(Optional<List<Integer>> target) {
-        Command.Move move = new Command.Move(partitionZero(), target);
-        Decision decision =
-                history.apply(new Command.ReassignPartitions(List.of(move), OptionalLong.empty()));
-        return ((Reply.Changed) decision.reply()).outcomes().get(0);
+        MetadataCommand.Move move = new MetadataCommand.Move(partitionZero(), target);
+        CommandResult decision =
+                history.apply(
+                        new MetadataCommand.ReassignPartitions(
+                                List.of(move), OptionalLong.empty()));
+        return ((CommandReply.Changed) decision.reply()).outcomes().get(0);
     }
 
     private PartitionOutcome moveTo(Integer... brokerIds) {
@@ -56,7 +58,8 @@ class MoveTest {
     }
 
     private void inSync(Integer... isr) {
-        Reply.ProposalOutcome outcome = history.propose(history.proposal(history.partition(), isr));
+        CommandReply.ProposalOutcome outcome =
+                history.propose(history.proposal(history.partition(), isr));
         assertThat(outcome.refusal()).isEmpty();
     }
 
@@ -232,17 +235,17 @@ class MoveTest {
                     .as("%s", target)
                     .isEqualTo(LogError.INVALID_CONFIG);
         }
-        Decision unknown =
+        CommandResult unknown =
                 history.apply(
-                        new Command.ReassignPartitions(
+                        new MetadataCommand.ReassignPartitions(
                                 List.of(
-                                        new Command.Move(
-                                                new Command.PartitionSelector(
+                                        new MetadataCommand.Move(
+                                                new MetadataCommand.PartitionSelector(
                                                         History.TOPIC, Optional.empty(), 7),
                                                 Optional.empty())),
                                 OptionalLong.empty()));
         assertThat(
-                        ((Reply.Changed) unknown.reply())
+                        ((CommandReply.Changed) unknown.reply())
                                 .outcomes()
                                 .get(0)
                                 .refusal()
@@ -262,9 +265,9 @@ class MoveTest {
         assertThat(history.partition().leader()).hasValue(4);
         assertThat(history.partition().recovering()).isTrue();
         assertThat(history.partition().moving()).isTrue();
-        Command.Proposal opened = history.proposal(history.partition(), 4);
+        MetadataCommand.Proposal opened = history.proposal(history.partition(), 4);
         history.propose(
-                new Command.Proposal(
+                new MetadataCommand.Proposal(
                         opened.topicId(),
                         opened.partition(),
                         opened.leaderEpoch(),
@@ -277,32 +280,33 @@ class MoveTest {
     @Test
     void theThrottleEndsWithTheLastMove() {
         moveTo(4, 2, 3);
-        history.apply(new Command.ReassignPartitions(List.of(), OptionalLong.of(1000)));
-        history.apply(new Command.EndMoveThrottle());
+        history.apply(new MetadataCommand.ReassignPartitions(List.of(), OptionalLong.of(1000)));
+        history.apply(new MetadataCommand.EndMoveThrottle());
         assertThat(history.state().image().moveThrottle()).hasValue(1000);
         inSync(1, 2, 3, 4);
-        history.apply(new Command.EndMoveThrottle());
+        history.apply(new MetadataCommand.EndMoveThrottle());
         assertThat(history.state().image().moveThrottle()).isEmpty();
     }
 
     private void decommission(int brokerId, boolean cancel) {
-        history.apply(new Command.DecommissionBroker(brokerId, cancel, OptionalLong.empty()));
+        history.apply(
+                new MetadataCommand.DecommissionBroker(brokerId, cancel, OptionalLong.empty()));
     }
 
     @Test
     void aBrokerIsEmptiedAndThenForgotten() {
         decommission(1, false);
-        history.apply(new Command.DrainBroker(1, 10));
+        history.apply(new MetadataCommand.DrainBroker(1, 10));
         assertThat(history.partition().removing()).containsExactly(1);
         int successor = history.partition().adding().get(0);
         inSync(1, 2, 3, successor);
         assertThat(replicas()).doesNotContain(1);
         assertThat(history.partition().leader()).hasValue(successor);
-        assertThat(history.apply(new Command.UnregisterBroker(1)).refusal())
+        assertThat(history.apply(new MetadataCommand.UnregisterBroker(1)).refusal())
                 .as("it is alive")
                 .isPresent();
         history.fence(1);
-        assertThat(history.apply(new Command.UnregisterBroker(1)).refusal()).isEmpty();
+        assertThat(history.apply(new MetadataCommand.UnregisterBroker(1)).refusal()).isEmpty();
         assertThat(history.state().image().broker(1)).isEmpty();
     }
 
@@ -310,7 +314,7 @@ class MoveTest {
     void onlySoManyMovesOffABrokerAreUnderWay() {
         for (String name : List.of("a", "b", "c")) {
             history.apply(
-                    new Command.CreateTopic(
+                    new MetadataCommand.CreateTopic(
                             new TopicId(9, name.hashCode()),
                             name,
                             0,
@@ -319,14 +323,14 @@ class MoveTest {
                             List.of(List.of(1, 2))));
         }
         decommission(1, false);
-        history.apply(new Command.DrainBroker(1, 2));
-        history.apply(new Command.DrainBroker(1, 2));
+        history.apply(new MetadataCommand.DrainBroker(1, 2));
+        history.apply(new MetadataCommand.DrainBroker(1, 2));
         assertThat(movesUnderWay()).isEqualTo(2);
-        history.apply(new Command.DrainBroker(1, 3));
+        history.apply(new MetadataCommand.DrainBroker(1, 3));
         assertThat(movesUnderWay()).isEqualTo(3);
         decommission(1, true);
         assertThat(movesUnderWay()).isZero();
-        assertThat(history.apply(new Command.DrainBroker(1, 3)).changes()).isEmpty();
+        assertThat(history.apply(new MetadataCommand.DrainBroker(1, 3)).changes()).isEmpty();
     }
 
     private int movesUnderWay() {
@@ -341,23 +345,24 @@ class MoveTest {
             history.fence(brokerId);
         }
         decommission(2, false);
-        assertThat(history.apply(new Command.DrainBroker(2, 10)).changes()).isEmpty();
-        assertThat(DrainDecision.stuck(history.state(), 2, 10, broker -> true, Sizes.NONE))
+        assertThat(history.apply(new MetadataCommand.DrainBroker(2, 10)).changes()).isEmpty();
+        assertThat(DrainDecision.stuck(history.state(), 2, 10, broker -> true, MeasuredSizes.NONE))
                 .hasSize(1);
         history.unfence(5);
-        assertThat(DrainDecision.stuck(history.state(), 2, 10, broker -> true, Sizes.NONE))
+        assertThat(DrainDecision.stuck(history.state(), 2, 10, broker -> true, MeasuredSizes.NONE))
                 .isEmpty();
-        history.apply(new Command.DrainBroker(2, 10));
+        history.apply(new MetadataCommand.DrainBroker(2, 10));
         assertThat(history.partition().adding()).containsExactly(5);
         history.fence(5);
-        assertThat(DrainDecision.stuck(history.state(), 2, 10, broker -> true, Sizes.NONE))
+        assertThat(DrainDecision.stuck(history.state(), 2, 10, broker -> true, MeasuredSizes.NONE))
                 .as("the move waits for a dead broker")
                 .hasSize(1);
     }
 
     private void drain(int brokerId, Integer... givenUp) {
         decommission(brokerId, false);
-        history.apply(new Command.DrainBroker(brokerId, 1, List.of(givenUp), Sizes.NONE));
+        history.apply(
+                new MetadataCommand.DrainBroker(brokerId, 1, List.of(givenUp), MeasuredSizes.NONE));
     }
 
     private void finishCopies() {
@@ -447,14 +452,14 @@ class MoveTest {
     @Test
     void aMoveWithoutALeaderIsStuckAndLetsOthersPass() {
         history.apply(
-                new Command.CreateTopic(
+                new MetadataCommand.CreateTopic(
                         new TopicId(9, 9), "alone", 0, 0, new TreeMap<>(), List.of(List.of(1))));
         history.fence(1);
         drain(1);
         drain(1);
 
         assertThat(history.partition().removing()).containsExactly(1);
-        assertThat(DrainDecision.stuck(history.state(), 1, 10, broker -> true, Sizes.NONE))
+        assertThat(DrainDecision.stuck(history.state(), 1, 10, broker -> true, MeasuredSizes.NONE))
                 .extracting(PartitionEntry::topicId)
                 .containsExactly(new TopicId(9, 9));
     }
@@ -478,7 +483,7 @@ class MoveTest {
         assertThat(history.state().ledger().formerOrders()).isEmpty();
 
         moveTo(5, 2, 3);
-        history.apply(new Command.DeleteTopic(History.TOPIC, Optional.empty()));
+        history.apply(new MetadataCommand.DeleteTopic(History.TOPIC, Optional.empty()));
         assertThat(history.state().ledger().formerOrders()).isEmpty();
     }
 
@@ -508,8 +513,8 @@ class MoveTest {
 
     @Test
     void aLateEndOfTheThrottleSparesADecommissioning() {
-        history.apply(new Command.DecommissionBroker(1, false, OptionalLong.of(1000)));
-        history.apply(new Command.EndMoveThrottle());
+        history.apply(new MetadataCommand.DecommissionBroker(1, false, OptionalLong.of(1000)));
+        history.apply(new MetadataCommand.EndMoveThrottle());
         assertThat(history.state().image().moveThrottle()).hasValue(1000);
     }
 
@@ -528,7 +533,7 @@ class MoveTest {
         assertThat(history.state().image().broker(4).orElseThrow().decommissioning()).isTrue();
         assertThat(
                         history.apply(
-                                        new Command.DecommissionBroker(
+                                        new MetadataCommand.DecommissionBroker(
                                                 77, false, OptionalLong.empty()))
                                 .refusal())
                 .isPresent();
@@ -537,9 +542,11 @@ class MoveTest {
     // Requested elections (P7)
 
     private PartitionOutcome elect(boolean unclean, OptionalInt leader) {
-        Decision decision =
-                history.apply(new Command.ElectLeaders(unclean, List.of(partitionZero()), leader));
-        return ((Reply.Changed) decision.reply()).outcomes().get(0);
+        CommandResult decision =
+                history.apply(
+                        new MetadataCommand.ElectLeaders(
+                                unclean, List.of(partitionZero()), leader));
+        return ((CommandReply.Changed) decision.reply()).outcomes().get(0);
     }
 
     @Test
@@ -578,9 +585,10 @@ class MoveTest {
         history.register(1);
         history.unfence(1);
         inSync(1, 2, 3);
-        Command all = new Command.ElectLeaders(false, List.of(), OptionalInt.empty());
-        assertThat(((Reply.Changed) history.apply(all).reply()).outcomes()).hasSize(1);
-        assertThat(((Reply.Changed) history.apply(all).reply()).outcomes()).isEmpty();
+        MetadataCommand all =
+                new MetadataCommand.ElectLeaders(false, List.of(), OptionalInt.empty());
+        assertThat(((CommandReply.Changed) history.apply(all).reply()).outcomes()).hasSize(1);
+        assertThat(((CommandReply.Changed) history.apply(all).reply()).outcomes()).isEmpty();
     }
 
     @Test

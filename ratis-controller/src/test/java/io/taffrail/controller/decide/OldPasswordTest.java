@@ -10,10 +10,10 @@ import io.taffrail.api.v1.AlterAccessRequest;
 import io.taffrail.model.LogError;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
-import io.taffrail.model.access.Mechanism;
+import io.taffrail.model.access.ScramPasswordVerifier;
+import io.taffrail.model.access.ScramVariant;
 import io.taffrail.model.access.User;
 import io.taffrail.model.access.UserChange;
-import io.taffrail.model.access.Verifier;
 import io.taffrail.model.cluster.FeatureLevel;
 import java.util.ArrayList;
 import java.util.List;
@@ -22,24 +22,26 @@ import org.junit.jupiter.api.Test;
 
 /** Tests the decisions about a user's two passwords (U9). Each change passes through its bytes. */
 class OldPasswordTest {
-    private static final List<Verifier> FIRST = password(1, 1, 4_096);
-    private static final List<Verifier> SECOND = password(2, 1, 4_096);
-    private static final List<Verifier> THIRD = password(3, 1, 4_096);
+    private static final List<ScramPasswordVerifier> FIRST = password(1, 1, 4_096);
+    private static final List<ScramPasswordVerifier> SECOND = password(2, 1, 4_096);
+    private static final List<ScramPasswordVerifier> THIRD = password(3, 1, 4_096);
 
     private final History history = new History(FeatureLevel.MAX);
 
-    private static List<Verifier> password(int number, int saltBytes, int iterations) {
-        return Stream.of(Mechanism.values())
+    private static List<ScramPasswordVerifier> password(int number, int saltBytes, int iterations) {
+        return Stream.of(ScramVariant.values())
                 .map(mechanism -> {
                     byte[] key = new byte[mechanism.keyBytes()];
                     key[0] = (byte) number;
-                    return Verifier.of(mechanism, iterations, new byte[saltBytes], key, key)
+                    return ScramPasswordVerifier.of(
+                                    mechanism, iterations, new byte[saltBytes], key, key)
                             .withSecret(new byte[] {(byte) number});
                 })
                 .toList();
     }
 
-    private static List<Verifier> withAnotherSecret(List<Verifier> password) {
+    private static List<ScramPasswordVerifier> withAnotherSecret(
+            List<ScramPasswordVerifier> password) {
         return password.stream().map(each -> each.withSecret(new byte[2])).toList();
     }
 
@@ -47,15 +49,16 @@ class OldPasswordTest {
         return AccessTranslator.toProto(AccessChange.of(change));
     }
 
-    private Decision decide(UserChange change) {
-        return history.apply(new Command.AlterAccess(AccessTranslator.toModel(request(change))));
+    private CommandResult decide(UserChange change) {
+        return history.apply(
+                new MetadataCommand.AlterAccess(AccessTranslator.toModel(request(change))));
     }
 
     private AccessPolicy policy() {
         return history.state().image().access();
     }
 
-    private void assertHas(List<Verifier> present, List<Verifier> old) {
+    private void assertHas(List<ScramPasswordVerifier> present, List<ScramPasswordVerifier> old) {
         assertThat(policy().user("a")).contains(new User("a", present, old));
     }
 
@@ -89,13 +92,13 @@ class OldPasswordTest {
 
     @Test
     void everyReplacementEndsTheOldPassword() {
-        for (List<Verifier> next : List.of(THIRD, THIRD.subList(1, 2), SECOND)) {
+        for (List<ScramPasswordVerifier> next : List.of(THIRD, THIRD.subList(1, 2), SECOND)) {
             rotate();
             decide(UserChange.set("a", next));
             assertHas(next, List.of());
         }
         rotate();
-        decide(new UserChange("a", List.of(), List.of(Mechanism.SCRAM_SHA_256), false));
+        decide(new UserChange("a", List.of(), List.of(ScramVariant.SCRAM_SHA_256), false));
         assertThat(policy().users()).isEmpty();
     }
 
@@ -151,7 +154,7 @@ class OldPasswordTest {
         for (UserChange change :
                 List.of(UserChange.rotate("a", FIRST), UserChange.revokeOld("a"))) {
             assertThat(
-                            older.apply(new Command.AlterAccess(AccessChange.of(change)))
+                            older.apply(new MetadataCommand.AlterAccess(AccessChange.of(change)))
                                     .refusal()
                                     .orElseThrow()
                                     .error())

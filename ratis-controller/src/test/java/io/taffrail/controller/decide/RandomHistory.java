@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.decide;
 
-import io.taffrail.controller.placement.Sizes;
+import io.taffrail.controller.placement.MeasuredSizes;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessRule;
@@ -50,11 +50,13 @@ public final class RandomHistory {
         for (int i = 0; i < steps; i++) {
             if (i == steps / 2) {
                 run.history.apply(
-                        new Command.FinalizeFeatureLevel(
+                        new MetadataCommand.FinalizeFeatureLevel(
                                 FeatureLevel.MAX,
-                                List.of(new Command.NodeSoftware(7, FeatureLevel.MAX, "test"))));
+                                List.of(
+                                        new MetadataCommand.NodeSoftware(
+                                                7, FeatureLevel.MAX, "test"))));
                 run.history.apply(
-                        new Command.AlterAccess(
+                        new MetadataCommand.AlterAccess(
                                 new AccessChange(
                                         List.of(
                                                 AccessRule.parse("cert:a*", "read", "group:g"),
@@ -88,10 +90,11 @@ public final class RandomHistory {
         switch (random.nextInt(11)) {
             case 0 ->
                     history.apply(
-                            new Command.DeleteTopic("t" + random.nextInt(4), Optional.empty()));
+                            new MetadataCommand.DeleteTopic(
+                                    "t" + random.nextInt(4), Optional.empty()));
             case 1 ->
                     history.apply(
-                            new Command.CreatePartitions(
+                            new MetadataCommand.CreatePartitions(
                                     "t" + random.nextInt(4),
                                     Optional.empty(),
                                     1 + random.nextInt(6),
@@ -101,23 +104,26 @@ public final class RandomHistory {
                             brokerId,
                             broker ->
                                     history.apply(
-                                            new Command.BeginControlledShutdown(
+                                            new MetadataCommand.BeginControlledShutdown(
                                                     brokerId, epoch(broker))));
-            case 3 -> history.apply(new Command.UnregisterBroker(brokerId));
-            case 4 -> history.apply(new Command.ReplaceDisk(brokerId));
+            case 3 -> history.apply(new MetadataCommand.UnregisterBroker(brokerId));
+            case 4 -> history.apply(new MetadataCommand.ReplaceDisk(brokerId));
             case 5 ->
                     history.apply(
-                            new Command.DecommissionBroker(
+                            new MetadataCommand.DecommissionBroker(
                                     brokerId, random.nextBoolean(), throttle()));
             case 6 ->
                     history.apply(
-                            new Command.DrainBroker(
-                                    brokerId, 1 + random.nextInt(5), List.of(0, 2, 4), Sizes.NONE));
-            case 7 -> history.apply(new Command.EndMoveThrottle());
+                            new MetadataCommand.DrainBroker(
+                                    brokerId,
+                                    1 + random.nextInt(5),
+                                    List.of(0, 2, 4),
+                                    MeasuredSizes.NONE));
+            case 7 -> history.apply(new MetadataCommand.EndMoveThrottle());
             case 8, 9 ->
-                    withPartition(
-                            each -> history.apply(new Command.AcceptLoss(List.of(selector(each)))));
-            default -> history.apply(new Command.AllocateProducerIds(1000));
+                    withPartition(each ->
+                            history.apply(new MetadataCommand.AcceptLoss(List.of(selector(each)))));
+            default -> history.apply(new MetadataCommand.AllocateProducerIds(1000));
         }
     }
 
@@ -132,14 +138,14 @@ public final class RandomHistory {
             Collections.shuffle(ids, random);
             target = Optional.of(ids.subList(0, 1 + random.nextInt(3)));
         }
-        Command.Move move = new Command.Move(selector(partition), target);
-        history.apply(new Command.ReassignPartitions(List.of(move), throttle()));
+        MetadataCommand.Move move = new MetadataCommand.Move(selector(partition), target);
+        history.apply(new MetadataCommand.ReassignPartitions(List.of(move), throttle()));
     }
 
     private void elect(PartitionEntry partition) {
         boolean all = random.nextInt(4) == 0;
         history.apply(
-                new Command.ElectLeaders(
+                new MetadataCommand.ElectLeaders(
                         !all && random.nextInt(3) == 0,
                         all ? List.of() : List.of(selector(partition)),
                         !all && random.nextBoolean()
@@ -147,10 +153,10 @@ public final class RandomHistory {
                                 : OptionalInt.empty()));
     }
 
-    private Command.PartitionSelector selector(PartitionEntry partition) {
+    private MetadataCommand.PartitionSelector selector(PartitionEntry partition) {
         String name =
                 history.state().image().topic(partition.topicId()).orElseThrow().topic().name();
-        return new Command.PartitionSelector(
+        return new MetadataCommand.PartitionSelector(
                 name,
                 random.nextBoolean() ? Optional.of(partition.topicId()) : Optional.empty(),
                 partition.partition());
@@ -162,8 +168,8 @@ public final class RandomHistory {
                 random.nextInt(8) == 0 && known.isPresent()
                         ? OptionalLong.of(known.getAsLong() - 1)
                         : known;
-        Command.DirectoryClaim claim =
-                new Command.DirectoryClaim(
+        MetadataCommand.DirectoryClaim claim =
+                new MetadataCommand.DirectoryClaim(
                         History.directory(brokerId + BROKERS * random.nextInt(2)),
                         stored,
                         random.nextBoolean() ? known : OptionalLong.empty(),
@@ -182,18 +188,20 @@ public final class RandomHistory {
     }
 
     private void unfence(BrokerEntry broker) {
-        history.apply(new Command.UnfenceBroker(broker.brokerId(), epoch(broker), history.term()));
+        history.apply(
+                new MetadataCommand.UnfenceBroker(
+                        broker.brokerId(), epoch(broker), history.term()));
     }
 
     private void fence(BrokerEntry broker) {
         long term = history.term() - (random.nextInt(10) == 0 ? 1 : 0);
-        history.apply(new Command.FenceBroker(broker.brokerId(), epoch(broker), term));
+        history.apply(new MetadataCommand.FenceBroker(broker.brokerId(), epoch(broker), term));
     }
 
     private void changeDisks(BrokerEntry broker) {
         var directory = new TreeSet<>(List.of(History.directory(broker.brokerId())));
         history.apply(
-                new Command.ChangeBrokerState(
+                new MetadataCommand.ChangeBrokerState(
                         broker.brokerId(),
                         epoch(broker),
                         random.nextBoolean(),
@@ -203,7 +211,7 @@ public final class RandomHistory {
 
     private void createTopic() {
         history.apply(
-                new Command.CreateTopic(
+                new MetadataCommand.CreateTopic(
                         new TopicId(random.nextLong(), random.nextLong()),
                         "t" + random.nextInt(4),
                         1 + random.nextInt(4),
@@ -218,11 +226,11 @@ public final class RandomHistory {
 
     private void alterConfig() {
         if (random.nextBoolean()) {
-            history.apply(Command.AdoptTopicDefaults.of(configs()));
+            history.apply(MetadataCommand.AdoptTopicDefaults.of(configs()));
             return;
         }
         history.apply(
-                new Command.AlterConfig(
+                new MetadataCommand.AlterConfig(
                         "t" + random.nextInt(4),
                         Optional.empty(),
                         new TreeMap<>(configs()),
@@ -234,18 +242,18 @@ public final class RandomHistory {
             return;
         }
         int leader = partition.leader().getAsInt();
-        List<Command.IsrMember> isr = new ArrayList<>();
+        List<MetadataCommand.IsrMember> isr = new ArrayList<>();
         SortedSet<Integer> cutOff = new TreeSet<>();
         for (ReplicaEntry replica : partition.replicas()) {
             if (replica.brokerId() == leader || random.nextBoolean()) {
                 long epoch = history.epoch(replica.brokerId()).orElse(-1);
-                isr.add(new Command.IsrMember(replica.brokerId(), epoch));
+                isr.add(new MetadataCommand.IsrMember(replica.brokerId(), epoch));
             } else if (random.nextInt(3) == 0) {
                 cutOff.add(replica.brokerId());
             }
         }
-        Command.Proposal proposal =
-                new Command.Proposal(
+        MetadataCommand.Proposal proposal =
+                new MetadataCommand.Proposal(
                         partition.topicId(),
                         partition.partition(),
                         partition.leaderEpoch() - (random.nextInt(10) == 0 ? 1 : 0),
@@ -253,7 +261,7 @@ public final class RandomHistory {
                         isr,
                         random.nextBoolean());
         history.apply(
-                new Command.AlterPartition(
+                new MetadataCommand.AlterPartition(
                         leader, history.epoch(leader).orElseThrow(), List.of(proposal), cutOff));
     }
 
@@ -262,14 +270,14 @@ public final class RandomHistory {
                 partition.replicas().get(random.nextInt(partition.replicas().size()));
         ReplicaFault[] faults = ReplicaFault.values();
         history.apply(
-                new Command.ReportReplica(
+                new MetadataCommand.ReportReplica(
                         partition.topicId(),
                         partition.partition(),
                         partition.leaderEpoch(),
                         replica.brokerId(),
                         history.epoch(replica.brokerId()).orElse(-1),
                         faults[random.nextInt(faults.length)],
-                        new Command.SuspectLog(
+                        new MetadataCommand.SuspectLog(
                                 random.nextBoolean()
                                         ? OptionalInt.of(random.nextInt(3))
                                         : OptionalInt.empty(),

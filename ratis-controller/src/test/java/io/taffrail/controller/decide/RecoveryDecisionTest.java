@@ -14,7 +14,7 @@ import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.cluster.TopicImage;
 import io.taffrail.model.recovery.RecoveryRequest;
 import io.taffrail.model.recovery.RecoveryReview;
-import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.recovery.SurvivingNodeReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -42,21 +42,22 @@ class RecoveryDecisionTest {
     private ControllerState state;
     private RecoveryReview review;
 
-    private Survivor.Log log(int lastEpoch, long endOffset) {
-        return new Survivor.Log(
+    private SurvivingNodeReport.Log log(int lastEpoch, long endOffset) {
+        return new SurvivingNodeReport.Log(
                 new TopicPartition(History.TOPIC, history.topicId(), 0), 0, endOffset, lastEpoch);
     }
 
-    private static Survivor.Log log(String topic, TopicId id, int partition) {
-        return new Survivor.Log(new TopicPartition(topic, id, partition), 0, 10, 0);
+    private static SurvivingNodeReport.Log log(String topic, TopicId id, int partition) {
+        return new SurvivingNodeReport.Log(new TopicPartition(topic, id, partition), 0, 10, 0);
     }
 
-    private static Survivor broker(int id, Survivor.Log... logs) {
+    private static SurvivingNodeReport broker(int id, SurvivingNodeReport.Log... logs) {
         return broker(id, LATER, logs);
     }
 
-    private static Survivor broker(int id, MetadataVersion applied, Survivor.Log... logs) {
-        return new Survivor(
+    private static SurvivingNodeReport broker(
+            int id, MetadataVersion applied, SurvivingNodeReport.Log... logs) {
+        return new SurvivingNodeReport(
                 "c",
                 id,
                 History.directory(id),
@@ -68,14 +69,14 @@ class RecoveryDecisionTest {
                 List.of(logs));
     }
 
-    private void recover(Survivor... brokers) {
+    private void recover(SurvivingNodeReport... brokers) {
         recover(history.state(), brokers);
     }
 
-    private void recover(ControllerState old, Survivor... brokers) {
-        List<Survivor> all = new ArrayList<>(List.of(brokers));
+    private void recover(ControllerState old, SurvivingNodeReport... brokers) {
+        List<SurvivingNodeReport> all = new ArrayList<>(List.of(brokers));
         all.add(
-                new Survivor(
+                new SurvivingNodeReport(
                         "c",
                         100,
                         History.directory(100),
@@ -91,11 +92,11 @@ class RecoveryDecisionTest {
         review = result.review();
     }
 
-    private Reply apply(Command command) {
+    private CommandReply apply(MetadataCommand command) {
         MetadataVersion at =
                 new MetadataVersion(
                         state.image().version().term(), state.image().version().index() + 1);
-        Decision decision = state.decide(command, at, 0);
+        CommandResult decision = state.decide(command, at, 0);
         assertThat(decision.refusal()).isEmpty();
         ControllerState after = state.after(decision, at);
         Rules.check(state.image(), after.image());
@@ -108,19 +109,19 @@ class RecoveryDecisionTest {
     }
 
     private void start(int id, DirectoryId directory, OptionalLong storedEpoch) {
-        Reply reply =
+        CommandReply reply =
                 apply(
                         History.registration(
                                 id,
-                                new Command.DirectoryClaim(
+                                new MetadataCommand.DirectoryClaim(
                                         directory, storedEpoch, OptionalLong.empty(), false),
                                 false,
                                 OptionalLong.empty(),
                                 new UUID(2, id)));
         apply(
-                new Command.UnfenceBroker(
+                new MetadataCommand.UnfenceBroker(
                         id,
-                        ((Reply.Registered) reply).brokerEpoch(),
+                        ((CommandReply.Registered) reply).brokerEpoch(),
                         state.image().version().term()));
     }
 
@@ -160,7 +161,9 @@ class RecoveryDecisionTest {
         }
         for (int id = 0; id < 3; id++) {
             history.report(
-                    id, ReplicaFault.SUSPECT, new Command.SuspectLog(OptionalInt.of(0), 7, true));
+                    id,
+                    ReplicaFault.SUSPECT,
+                    new MetadataCommand.SuspectLog(OptionalInt.of(0), 7, true));
         }
 
         recover(broker(0, log(0, 7)), broker(1, log(0, 7)), broker(2, log(0, 7)));
@@ -181,14 +184,14 @@ class RecoveryDecisionTest {
     void aLogThatRetentionEmptiedIsNewerThanOneThatEndsBeforeIt() {
         recover(
                 broker(0, log(3, 50)),
-                broker(1, new Survivor.Log(log(0, 0).partition(), 700, 700, -1)));
+                broker(1, new SurvivingNodeReport.Log(log(0, 0).partition(), 700, 700, -1)));
 
         assertThat(partition().elr()).containsExactly(1);
     }
 
     @Test
     void noEpochIndexOrProducerIdIsUsedAgain() {
-        history.apply(new Command.AllocateProducerIds(1000));
+        history.apply(new MetadataCommand.AllocateProducerIds(1000));
         recover(broker(0, log(7_000_000, 1)));
         start(0);
 
@@ -196,8 +199,10 @@ class RecoveryDecisionTest {
         assertThat(state.image().version().term()).isGreaterThan(LATER.term());
         assertThat(state.image().broker(0).orElseThrow().brokerEpoch())
                 .isGreaterThan(LATER_EPOCH + RecoveryDecision.MARGIN);
-        assertThat(apply(new Command.AllocateProducerIds(1)))
-                .isEqualTo(new Reply.ProducerIds(1001 + RecoveryDecision.PRODUCER_ID_MARGIN, 1));
+        assertThat(apply(new MetadataCommand.AllocateProducerIds(1)))
+                .isEqualTo(
+                        new CommandReply.ProducerIds(
+                                1001 + RecoveryDecision.PRODUCER_ID_MARGIN, 1));
     }
 
     @Test
@@ -216,7 +221,7 @@ class RecoveryDecisionTest {
     @Test
     void aCopyFromBeforeTheLastRegistrationIsNotRejectedAsOld() {
         recover(
-                new Survivor(
+                new SurvivingNodeReport(
                         "c",
                         0,
                         History.directory(0),
@@ -235,7 +240,7 @@ class RecoveryDecisionTest {
     @Test
     void aDiskThatReplacedTheKnownOneKeepsItsLogs() {
         recover(
-                new Survivor(
+                new SurvivingNodeReport(
                         "c",
                         0,
                         History.directory(50),
@@ -297,9 +302,9 @@ class RecoveryDecisionTest {
 
     @Test
     void unknownPartitionsAreAddedAndTheTopicKeepsItsOtherSettings() {
-        Survivor.Log added = log(History.TOPIC, history.topicId(), 1);
+        SurvivingNodeReport.Log added = log(History.TOPIC, history.topicId(), 1);
         history.apply(
-                new Command.AlterConfig(
+                new MetadataCommand.AlterConfig(
                         History.TOPIC,
                         Optional.empty(),
                         new TreeMap<>(Map.of("flush", "os")),
@@ -340,7 +345,7 @@ class RecoveryDecisionTest {
 
     @Test
     void theLaterOfTwoTopicsWithOneNameStays() {
-        Survivor.Log other = log(History.TOPIC, OTHER, 0);
+        SurvivingNodeReport.Log other = log(History.TOPIC, OTHER, 0);
         MetadataVersion earlier = History.at(1);
 
         recover(broker(0, other), broker(1, history.state().image().version(), log(0, 1)));
@@ -384,8 +389,8 @@ class RecoveryDecisionTest {
         assertThat(request.newestController().nodeId()).isEqualTo(2);
     }
 
-    private static Survivor controller(int id, long term, long index) {
-        return new Survivor(
+    private static SurvivingNodeReport controller(int id, long term, long index) {
+        return new SurvivingNodeReport(
                 "c",
                 id,
                 History.directory(id),

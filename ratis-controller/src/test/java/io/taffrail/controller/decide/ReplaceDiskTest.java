@@ -26,26 +26,28 @@ class ReplaceDiskTest {
      * Registers broker 1. The active controller checks the disk before it proposes the command, and
      * must get the same result as the log.
      */
-    private Decision register(DirectoryId directory, OptionalLong stored, boolean replaceLost) {
-        Command.RegisterBroker command =
+    private CommandResult register(
+            DirectoryId directory, OptionalLong stored, boolean replaceLost) {
+        MetadataCommand.RegisterBroker command =
                 History.registration(
                         1,
-                        new Command.DirectoryClaim(directory, stored, OptionalLong.empty(), false),
+                        new MetadataCommand.DirectoryClaim(
+                                directory, stored, OptionalLong.empty(), false),
                         replaceLost,
                         OptionalLong.empty(),
                         new UUID(1, incarnation++));
         Optional<LogFailure> foreseen = history.state().missingDisk(command);
-        Decision decision = history.apply(command);
+        CommandResult decision = history.apply(command);
         assertThat(foreseen).isEqualTo(decision.refusal());
         return decision;
     }
 
-    private Decision comesEmpty(boolean replaceLost) {
+    private CommandResult comesEmpty(boolean replaceLost) {
         return register(NEW, OptionalLong.empty(), replaceLost);
     }
 
-    private Decision replaceDisk() {
-        return history.apply(new Command.ReplaceDisk(1));
+    private CommandResult replaceDisk() {
+        return history.apply(new MetadataCommand.ReplaceDisk(1));
     }
 
     private ReplicaEntry replica() {
@@ -159,7 +161,12 @@ class ReplaceDiskTest {
         history.brokers(1, 2).topic(Map.of(), 1, 2);
         assertThat(replaceDisk().refusal().orElseThrow().error().code())
                 .isEqualTo(CanonicalCode.FAILED_PRECONDITION);
-        assertThat(history.apply(new Command.ReplaceDisk(9)).refusal().orElseThrow().error().code())
+        assertThat(
+                        history.apply(new MetadataCommand.ReplaceDisk(9))
+                                .refusal()
+                                .orElseThrow()
+                                .error()
+                                .code())
                 .isEqualTo(CanonicalCode.NOT_FOUND);
         assertThat(history.partition().isr()).containsExactly(1, 2);
     }

@@ -13,10 +13,10 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
 class StoredRetentionTest {
-    private static final Command MONTH =
-            Command.AdoptTopicDefaults.of(Map.of("retention.ms", "2592000000"));
-    private static final Command WITHOUT_THAT_LINE =
-            Command.AdoptTopicDefaults.of(Map.of("cleanup.policy", "compact"));
+    private static final MetadataCommand MONTH =
+            MetadataCommand.AdoptTopicDefaults.of(Map.of("retention.ms", "2592000000"));
+    private static final MetadataCommand WITHOUT_THAT_LINE =
+            MetadataCommand.AdoptTopicDefaults.of(Map.of("cleanup.policy", "compact"));
 
     private static History created(int level, Map<String, String> own) {
         History history = new History(level).brokers(0);
@@ -47,7 +47,7 @@ class StoredRetentionTest {
         assertThat(topic(history).settings()).containsEntry("retention.ms", "-1");
 
         history.apply(
-                new Command.AlterConfig(
+                new MetadataCommand.AlterConfig(
                         History.TOPIC,
                         Optional.empty(),
                         new TreeMap<>(),
@@ -60,8 +60,8 @@ class StoredRetentionTest {
     void aFinalizeStoresThePresentDefaults() {
         History history = created(FeatureLevel.SERVED, Map.of());
         assertThat(history.state().image().hasTopicWithoutStoredDefaults()).isTrue();
-        Command finalize =
-                new Command.FinalizeFeatureLevel(FeatureLevel.STORED_RETENTION, List.of());
+        MetadataCommand finalize =
+                new MetadataCommand.FinalizeFeatureLevel(FeatureLevel.STORED_RETENTION, List.of());
 
         history.apply(finalize);
         history.apply(WITHOUT_THAT_LINE);

@@ -4,7 +4,7 @@ package io.taffrail.controller.decide;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.api.MetadataTranslator;
-import io.taffrail.model.Downtime;
+import io.taffrail.model.LogDowntime;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
@@ -16,16 +16,16 @@ import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.config.TopicSetting;
 import io.taffrail.model.recovery.RecoveryRequest;
-import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.recovery.SurvivingNodeReport;
+import io.taffrail.model.tier.ManifestPointer;
 import io.taffrail.model.tier.ObjectName;
 import io.taffrail.model.tier.TierChange;
 import io.taffrail.model.tier.TierCommit;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TierMark;
 import io.taffrail.model.tier.TierState;
-import io.taffrail.model.tier.Tiers;
+import io.taffrail.model.tier.TieredStorageMetadata;
 import io.taffrail.model.tier.TopicTier;
-import io.taffrail.model.tier.Uploaded;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -45,7 +45,7 @@ class TierDecisionsTest {
     private final TopicId topicId = history.topicId();
     private final TopicTier tier = tiers().of(topicId).orElseThrow();
 
-    private Tiers tiers() {
+    private TieredStorageMetadata tiers() {
         return history.state().image().tiers();
     }
 
@@ -53,12 +53,12 @@ class TierDecisionsTest {
         return tiers().stateOf(topicId, 0);
     }
 
-    private Decision ask(TierRequest request) {
-        return history.apply(new Command.ChangeTiers(request));
+    private CommandResult ask(TierRequest request) {
+        return history.apply(new MetadataCommand.ChangeTiers(request));
     }
 
-    private Uploaded manifest(TierId tierId, int epoch, long counter, long endOffset) {
-        return new Uploaded(
+    private ManifestPointer manifest(TierId tierId, int epoch, long counter, long endOffset) {
+        return new ManifestPointer(
                 new ObjectName(tierId, epoch, counter),
                 7,
                 endOffset,
@@ -67,11 +67,11 @@ class TierDecisionsTest {
                 100);
     }
 
-    private Uploaded manifest(long counter, long endOffset) {
+    private ManifestPointer manifest(long counter, long endOffset) {
         return manifest(tier.tierId(), 0, counter, endOffset);
     }
 
-    private void upload(int epoch, Optional<Uploaded> previous, Uploaded next) {
+    private void upload(int epoch, Optional<ManifestPointer> previous, ManifestPointer next) {
         ask(
                 new TierRequest.Commit(
                         List.of(
@@ -82,7 +82,7 @@ class TierDecisionsTest {
                                         epoch,
                                         0,
                                         0,
-                                        previous.map(Uploaded::manifest),
+                                        previous.map(ManifestPointer::manifest),
                                         Optional.of(next)))));
     }
 
@@ -101,7 +101,7 @@ class TierDecisionsTest {
                                         Optional.empty()))));
     }
 
-    private static String refusal(Decision decision) {
+    private static String refusal(CommandResult decision) {
         return decision.refusal().orElseThrow().message();
     }
 
@@ -167,9 +167,11 @@ class TierDecisionsTest {
 
     @Test
     void retiredTierIsRememberedForADay() {
-        history.apply(new Command.DeleteTopic(History.TOPIC, Optional.empty()));
-        Command forget = new Command.ChangeTiers(new TierRequest.Forget(tier.tierId()));
-        long dueMs = tiers().retired().get(tier.tierId()) + Tiers.RETIREMENT.toMillis();
+        history.apply(new MetadataCommand.DeleteTopic(History.TOPIC, Optional.empty()));
+        MetadataCommand forget =
+                new MetadataCommand.ChangeTiers(new TierRequest.Forget(tier.tierId()));
+        long dueMs =
+                tiers().retired().get(tier.tierId()) + TieredStorageMetadata.RETIREMENT.toMillis();
 
         assertThat(history.state().decide(forget, History.at(99), dueMs - 1).changes()).isEmpty();
         assertThat(history.state().decide(forget, History.at(99), dueMs).changes())
@@ -181,10 +183,10 @@ class TierDecisionsTest {
     void storeChangesOnlyWhileNoTopicUsesIt() {
         History empty = new History().brokers(0);
         UUID first = new UUID(1, 1);
-        empty.apply(new Command.ChangeTiers(new TierRequest.AdoptStore(first)));
+        empty.apply(new MetadataCommand.ChangeTiers(new TierRequest.AdoptStore(first)));
         empty.topic(TIERED, 0);
 
-        empty.apply(new Command.ChangeTiers(new TierRequest.AdoptStore(new UUID(2, 2))));
+        empty.apply(new MetadataCommand.ChangeTiers(new TierRequest.AdoptStore(new UUID(2, 2))));
 
         assertThat(empty.state().image().tiers().storeId()).contains(first);
     }
@@ -196,7 +198,7 @@ class TierDecisionsTest {
 
         for (int level : List.of(FeatureLevel.SERVED, FeatureLevel.STORED_RETENTION)) {
             History other = new History(level).brokers(0);
-            other.apply(Command.AdoptTopicDefaults.of(Map.of("cleanup.policy", "compact")));
+            other.apply(MetadataCommand.AdoptTopicDefaults.of(Map.of("cleanup.policy", "compact")));
             assertThat(refusal(other.topic(Map.of(), 0).alter(TIERED)))
                     .contains("a compacted topic cannot be tiered");
         }
@@ -205,7 +207,8 @@ class TierDecisionsTest {
     @Test
     void tieredTopicDoesNotInheritCompactionOrLargeSegments() {
         history.apply(
-                Command.AdoptTopicDefaults.of(Map.of("cleanup.policy", "compact", ENABLE, "true")));
+                MetadataCommand.AdoptTopicDefaults.of(
+                        Map.of("cleanup.policy", "compact", ENABLE, "true")));
         TopicDefaults defaults = history.state().ledger().defaults();
 
         assertThat(defaults.effective(TIERED, TopicSetting.CLEANUP_POLICY)).isEqualTo("delete");
@@ -217,7 +220,8 @@ class TierDecisionsTest {
 
     @Test
     void endOfTieringDoesNotBeginCompactionUnasked() {
-        Command compacting = Command.AdoptTopicDefaults.of(Map.of("cleanup.policy", "compact"));
+        MetadataCommand compacting =
+                MetadataCommand.AdoptTopicDefaults.of(Map.of("cleanup.policy", "compact"));
         history.apply(compacting);
         assertThat(history.alter(Map.of(ENABLE, "false")).refusal()).isEmpty();
         assertThat(history.state().image().topic(History.TOPIC).orElseThrow().topic().settings())
@@ -241,7 +245,7 @@ class TierDecisionsTest {
         assertThat(
                         refusal(
                                 old.apply(
-                                        new Command.ChangeTiers(
+                                        new MetadataCommand.ChangeTiers(
                                                 new TierRequest.AdoptStore(new UUID(1, 1))))))
                 .contains("needs feature level 4");
     }
@@ -250,7 +254,7 @@ class TierDecisionsTest {
     void imageIsBuiltAgainFromItsChangesOnTheWire() {
         upload(0, Optional.empty(), manifest(1, 10));
         History other = restored(true);
-        other.apply(new Command.DeleteTopic(History.TOPIC, Optional.empty()));
+        other.apply(new MetadataCommand.DeleteTopic(History.TOPIC, Optional.empty()));
 
         for (MetadataImage image :
                 List.of(
@@ -270,31 +274,31 @@ class TierDecisionsTest {
 
     // Restores
 
-    private Command restore(String name, boolean takesOver) {
+    private MetadataCommand restore(String name, boolean takesOver) {
         TierState state =
                 new TierState(2, 10, Optional.of(manifest(RESTORED, 1_000_004, 0, 10)), false);
-        return new Command.ChangeTiers(
+        return new MetadataCommand.ChangeTiers(
                 new TierRequest.Restore(
                         name,
                         tier.succeededBy(RESTORED, 1, takesOver, Optional.of(RESTORED)),
                         new TreeMap<>(TIERED),
                         1,
                         0,
-                        Optional.of(new Downtime(5, 9)),
+                        Optional.of(new LogDowntime(5, 9)),
                         List.of(state)));
     }
 
     @Test
     void aTopicThatIsRestoredToFewerBrokersKeepsItsReplicasAndMinIsr() {
         History fresh = new History().brokers(0);
-        fresh.apply(new Command.ChangeTiers(new TierRequest.AdoptStore(new UUID(1, 1))));
+        fresh.apply(new MetadataCommand.ChangeTiers(new TierRequest.AdoptStore(new UUID(1, 1))));
         TierRequest.Restore plain =
                 (TierRequest.Restore)
-                        ((Command.ChangeTiers) restore(History.TOPIC, true)).request();
+                        ((MetadataCommand.ChangeTiers) restore(History.TOPIC, true)).request();
         TreeMap<String, String> configs = new TreeMap<>(TIERED);
         configs.put("min.insync.replicas", "3");
         fresh.apply(
-                new Command.ChangeTiers(
+                new MetadataCommand.ChangeTiers(
                         new TierRequest.Restore(
                                 plain.name(),
                                 plain.tier(),
@@ -304,7 +308,7 @@ class TierDecisionsTest {
                                 plain.downtime(),
                                 plain.partitions())));
 
-        fresh.brokers(1, 2).apply(new Command.GrowTopics(50));
+        fresh.brokers(1, 2).apply(new MetadataCommand.GrowTopics(50));
         fresh.propose(fresh.proposal(fresh.partition(), 0, 1, 2));
 
         assertThat(fresh.partition().effectiveMinIsr()).isEqualTo(3);
@@ -320,7 +324,7 @@ class TierDecisionsTest {
 
     private History restored(boolean takesOver) {
         History fresh = new History().brokers(0);
-        fresh.apply(new Command.ChangeTiers(new TierRequest.AdoptStore(new UUID(1, 1))));
+        fresh.apply(new MetadataCommand.ChangeTiers(new TierRequest.AdoptStore(new UUID(1, 1))));
         assertThat(fresh.apply(restore(History.TOPIC, takesOver)).refusal()).isEmpty();
         return fresh;
     }
@@ -341,10 +345,10 @@ class TierDecisionsTest {
     void deletionRetiresTheFormerTierOnlyAfterATakeOver() {
         History rehearsal = restored(false);
         History successor = restored(false);
-        successor.apply(new Command.ChangeTiers(new TierRequest.TakeOver(topicId)));
+        successor.apply(new MetadataCommand.ChangeTiers(new TierRequest.TakeOver(topicId)));
 
         for (History each : List.of(rehearsal, successor)) {
-            each.apply(new Command.DeleteTopic(History.TOPIC, Optional.empty()));
+            each.apply(new MetadataCommand.DeleteTopic(History.TOPIC, Optional.empty()));
         }
 
         assertThat(rehearsal.state().image().tiers().retired()).containsOnlyKeys(RESTORED);
@@ -354,9 +358,9 @@ class TierDecisionsTest {
 
     private History deletedAt(int featureLevel) {
         History cluster = new History(featureLevel).brokers(0);
-        cluster.apply(new Command.ChangeTiers(new TierRequest.AdoptStore(new UUID(1, 1))));
+        cluster.apply(new MetadataCommand.ChangeTiers(new TierRequest.AdoptStore(new UUID(1, 1))));
         cluster.apply(restore(History.TOPIC, true));
-        cluster.apply(new Command.DeleteTopic(History.TOPIC, Optional.empty()));
+        cluster.apply(new MetadataCommand.DeleteTopic(History.TOPIC, Optional.empty()));
         return cluster;
     }
 
@@ -375,11 +379,11 @@ class TierDecisionsTest {
 
     private MetadataImage recover(History from, Optional<TierMark> mark) {
         MetadataVersion version = from.state().image().version();
-        Survivor.Log log =
-                new Survivor.Log(
+        SurvivingNodeReport.Log log =
+                new SurvivingNodeReport.Log(
                         new TopicPartition(History.TOPIC, topicId, 0), 10, 20, 0, false, mark);
-        Survivor node =
-                new Survivor(
+        SurvivingNodeReport node =
+                new SurvivingNodeReport(
                         "c",
                         0,
                         History.directory(0),
@@ -401,7 +405,7 @@ class TierDecisionsTest {
     void recoveryGivesANewTierThatOnlyReadsTheFormerOne() {
         upload(0, Optional.empty(), manifest(1, 10));
 
-        Tiers recovered = recover(history, Optional.empty()).tiers();
+        TieredStorageMetadata recovered = recover(history, Optional.empty()).tiers();
 
         TopicTier next = recovered.of(topicId).orElseThrow();
         assertThat(next.owned()).hasSize(1).doesNotContain(tier.tierId());
@@ -453,8 +457,8 @@ class TierDecisionsTest {
         History old = deletedAt(FeatureLevel.TIERS);
         History served = deletedAt(FeatureLevel.SERVED);
 
-        old.apply(new Command.Migrate());
-        served.apply(new Command.Migrate());
+        old.apply(new MetadataCommand.Migrate());
+        served.apply(new MetadataCommand.Migrate());
 
         assertThat(old.state().image().tiers().deleting())
                 .containsExactlyInAnyOrder(tier.tierId(), RESTORED);
@@ -475,12 +479,13 @@ class TierDecisionsTest {
             History cluster = deletedAt(level);
             long retiredMs = cluster.state().image().tiers().retired().get(RESTORED);
             cluster.apply(
-                    new Command.ChangeTiers(
+                    new MetadataCommand.ChangeTiers(
                             new TierRequest.BeginDeletion(RESTORED, retiredMs - 1)));
             assertThat(cluster.state().image().tiers().deleting()).isEmpty();
 
             cluster.apply(
-                    new Command.ChangeTiers(new TierRequest.BeginDeletion(RESTORED, retiredMs)));
+                    new MetadataCommand.ChangeTiers(
+                            new TierRequest.BeginDeletion(RESTORED, retiredMs)));
 
             assertThat(cluster.state().image().tiers().deleting())
                     .hasSize(level == FeatureLevel.UNDELETE ? 1 : 0);

@@ -24,9 +24,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class TopicDecisionsTest {
     private final History history = new History();
 
-    private Decision create(String name, int partitions, int factor, Map<String, String> configs) {
+    private CommandResult create(
+            String name, int partitions, int factor, Map<String, String> configs) {
         return history.apply(
-                new Command.CreateTopic(
+                new MetadataCommand.CreateTopic(
                         TopicId.random(),
                         name,
                         partitions,
@@ -35,14 +36,14 @@ class TopicDecisionsTest {
                         List.of()));
     }
 
-    private static LogError error(Decision decision) {
+    private static LogError error(CommandResult decision) {
         return decision.refusal().orElseThrow().error();
     }
 
     @Test
     void createsATopicWithItsPartitions() {
         history.brokers(1, 2, 3);
-        Decision decision = create("orders", 6, 3, Map.of("retention.ms", "1000"));
+        CommandResult decision = create("orders", 6, 3, Map.of("retention.ms", "1000"));
         assertThat(decision.changes()).hasSize(7);
         assertThat(decision.changes().get(0)).isInstanceOf(MetadataChange.TopicChanged.class);
         TopicImage topic = history.state().image().topic("orders").orElseThrow();
@@ -63,8 +64,8 @@ class TopicDecisionsTest {
         for (int level : List.of(3, 4)) {
             History cluster = new History(level);
             cluster.brokers(1);
-            Command create =
-                    new Command.CreateTopic(
+            MetadataCommand create =
+                    new MetadataCommand.CreateTopic(
                             TopicId.random(),
                             "prices",
                             1,
@@ -82,7 +83,7 @@ class TopicDecisionsTest {
         cluster.brokers(1);
         Optional<LogFailure> refusal =
                 cluster.apply(
-                                new Command.CreateTopic(
+                                new MetadataCommand.CreateTopic(
                                         TopicId.random(),
                                         "__debezium-heartbeat.shop",
                                         1,
@@ -106,10 +107,10 @@ class TopicDecisionsTest {
     void anAssignmentToALeavingBrokerIsRefusedFromLevelFive() {
         for (int level : List.of(4, 5)) {
             History log = new History(level).brokers(1, 2);
-            log.apply(new Command.DecommissionBroker(2, false, OptionalLong.empty()));
-            Decision decision =
+            log.apply(new MetadataCommand.DecommissionBroker(2, false, OptionalLong.empty()));
+            CommandResult decision =
                     log.apply(
-                            new Command.CreateTopic(
+                            new MetadataCommand.CreateTopic(
                                     new TopicId(7, 7),
                                     "t",
                                     0,
@@ -130,7 +131,7 @@ class TopicDecisionsTest {
     @Test
     void oneAnswerNamesEverythingThatIsWrong() {
         history.brokers(1);
-        Decision decision =
+        CommandResult decision =
                 create("no/name", 0, 1, Map.of("retention.ms", "soon", "colour", "blue"));
         LogFailure refusal = decision.refusal().orElseThrow();
         assertThat(refusal.error()).isEqualTo(LogError.INVALID_CONFIG);
@@ -156,7 +157,9 @@ class TopicDecisionsTest {
         TopicId id = TopicId.random();
         int factor = cluster.state().image().defaultReplicationFactor(0);
 
-        cluster.apply(new Command.CreateTopic(id, "orders", 3, factor, new TreeMap<>(), List.of()));
+        cluster.apply(
+                new MetadataCommand.CreateTopic(
+                        id, "orders", 3, factor, new TreeMap<>(), List.of()));
 
         for (int number = 0; number < 3; number++) {
             PartitionEntry created = cluster.state().image().partition(id, number).orElseThrow();
@@ -164,8 +167,8 @@ class TopicDecisionsTest {
             assertThat(created.isr()).containsExactlyInAnyOrder(2, 3);
             assertThat(created.leader().orElseThrow()).isIn(2, 3);
         }
-        Command three =
-                new Command.CreateTopic(
+        MetadataCommand three =
+                new MetadataCommand.CreateTopic(
                         TopicId.random(), "three", 1, 3, new TreeMap<>(), List.of());
         assertThat(cluster.apply(three).refusal()).isEmpty();
     }
@@ -184,7 +187,7 @@ class TopicDecisionsTest {
     void aTopicRemembersItsFirstTypeOfTimestamps() {
         history.brokers(1).topic(Map.of(), 1);
         history.apply(
-                new Command.AdoptTopicDefaults(
+                new MetadataCommand.AdoptTopicDefaults(
                         new TopicDefaults(Map.of(TopicSetting.TIMESTAMP, "append"))));
         assertThat(history.alter(Map.of("timestamp", "append")).refusal()).isEmpty();
         assertThat(history.alter(Map.of("timestamp", "create")).refusal()).isEmpty();
@@ -197,7 +200,7 @@ class TopicDecisionsTest {
     void settingsAreSetAndUnset() {
         history.brokers(1).topic(Map.of("retention.ms", "1000"), 1);
         history.apply(
-                new Command.AlterConfig(
+                new MetadataCommand.AlterConfig(
                         History.TOPIC,
                         Optional.empty(),
                         new TreeMap<>(Map.of("segment.bytes", "4096")),
@@ -215,8 +218,9 @@ class TopicDecisionsTest {
         assertThat(error(partitions(3))).isEqualTo(LogError.INVALID_CONFIG);
     }
 
-    private Decision partitions(int count) {
-        return history.apply(new Command.CreatePartitions("a", Optional.empty(), count, List.of()));
+    private CommandResult partitions(int count) {
+        return history.apply(
+                new MetadataCommand.CreatePartitions("a", Optional.empty(), count, List.of()));
     }
 
     @Test
@@ -225,36 +229,37 @@ class TopicDecisionsTest {
         assertThat(
                         error(
                                 history.apply(
-                                        new Command.DeleteTopic(
+                                        new MetadataCommand.DeleteTopic(
                                                 History.TOPIC, Optional.of(TopicId.random())))))
                 .isEqualTo(LogError.UNKNOWN_TOPIC);
-        history.apply(new Command.DeleteTopic(History.TOPIC, Optional.of(history.topicId())));
+        history.apply(
+                new MetadataCommand.DeleteTopic(History.TOPIC, Optional.of(history.topicId())));
         assertThat(history.state().image().topic(History.TOPIC)).isEmpty();
     }
 
     @Test
     void theClustersDefaultsCountForTopicsThatFollowThem() {
         history.brokers(1, 2, 3).topic(Map.of(), 1, 2, 3);
-        history.apply(Command.AdoptTopicDefaults.of(Map.of("min.insync.replicas", "3")));
+        history.apply(MetadataCommand.AdoptTopicDefaults.of(Map.of("min.insync.replicas", "3")));
         assertThat(history.partition().effectiveMinIsr()).isEqualTo(3);
     }
 
     @Test
     void producerIdsAreNeverGivenTwice() {
-        assertThat(history.apply(new Command.AllocateProducerIds(1000)).reply())
-                .isEqualTo(new Reply.ProducerIds(1, 1000));
-        assertThat(history.apply(new Command.AllocateProducerIds(1000)).reply())
-                .isEqualTo(new Reply.ProducerIds(1001, 1000));
+        assertThat(history.apply(new MetadataCommand.AllocateProducerIds(1000)).reply())
+                .isEqualTo(new CommandReply.ProducerIds(1, 1000));
+        assertThat(history.apply(new MetadataCommand.AllocateProducerIds(1000)).reply())
+                .isEqualTo(new CommandReply.ProducerIds(1001, 1000));
     }
 
     @Test
     void aBrokerIsForgottenOnceItIsDeadAndEmpty() {
         history.brokers(1).topic(Map.of(), 1);
-        assertThat(history.apply(new Command.UnregisterBroker(1)).refusal()).isPresent();
+        assertThat(history.apply(new MetadataCommand.UnregisterBroker(1)).refusal()).isPresent();
         history.fence(1);
-        assertThat(history.apply(new Command.UnregisterBroker(1)).refusal()).isPresent();
-        history.apply(new Command.DeleteTopic(History.TOPIC, Optional.empty()));
-        history.apply(new Command.UnregisterBroker(1));
+        assertThat(history.apply(new MetadataCommand.UnregisterBroker(1)).refusal()).isPresent();
+        history.apply(new MetadataCommand.DeleteTopic(History.TOPIC, Optional.empty()));
+        history.apply(new MetadataCommand.UnregisterBroker(1));
         assertThat(history.state().image().brokers()).isEmpty();
     }
 }

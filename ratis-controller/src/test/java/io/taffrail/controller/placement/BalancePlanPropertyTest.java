@@ -140,7 +140,7 @@ class BalancePlanPropertyTest {
             @ForAll long seed) {
         int brokers = used + added;
         MetadataImage image = cluster(brokers, used, 0, partitions, factor, seed);
-        BalancePlan plan = BalancePlan.of(image, Sizes.NONE, any -> true, UNLIMITED);
+        BalancePlan plan = BalancePlan.of(image, MeasuredSizes.NONE, any -> true, UNLIMITED);
         Map<Integer, List<Integer>> targets = after(image, plan);
         assertThat(targets.values())
                 .allSatisfy(ids -> assertThat(new HashSet<>(ids)).hasSize(factor));
@@ -171,7 +171,7 @@ class BalancePlanPropertyTest {
             @ForAll @IntRange(min = 0, max = 40) int partitions,
             @ForAll long seed) {
         MetadataImage image = cluster(9, 6, racks, partitions, 3, seed);
-        BalancePlan plan = BalancePlan.of(image, Sizes.NONE, any -> true, UNLIMITED);
+        BalancePlan plan = BalancePlan.of(image, MeasuredSizes.NONE, any -> true, UNLIMITED);
         Map<Integer, List<Integer>> targets = after(image, plan);
         image.forEachPartition(
                 each -> assertThat(racks(targets.get(each.partition()), racks)).isEqualTo(racks));
@@ -185,10 +185,14 @@ class BalancePlanPropertyTest {
     void onlySoManyPartitionsChange(
             @ForAll @IntRange(min = 0, max = 20) int atMost, @ForAll long seed) {
         MetadataImage image = cluster(6, 3, 0, 30, 2, seed);
-        BalancePlan plan = BalancePlan.of(image, Sizes.NONE, any -> true, atMost);
+        BalancePlan plan = BalancePlan.of(image, MeasuredSizes.NONE, any -> true, atMost);
         assertThat(plan.assignments()).hasSizeLessThanOrEqualTo(atMost);
         assertThat(
-                        BalancePlan.of(image, Sizes.NONE, each -> each.partition() < 3, UNLIMITED)
+                        BalancePlan.of(
+                                        image,
+                                        MeasuredSizes.NONE,
+                                        each -> each.partition() < 3,
+                                        UNLIMITED)
                                 .assignments())
                 .allSatisfy(each -> assertThat(each.partition()).isLessThan(3));
     }
@@ -196,13 +200,14 @@ class BalancePlanPropertyTest {
     @Property(tries = 50)
     void whatIsEvenStaysAndTheSameImageGivesTheSamePlan(@ForAll long seed) {
         MetadataImage image = cluster(7, 5, 2, 30, 3, seed);
-        BalancePlan plan = BalancePlan.of(image, Sizes.NONE, any -> true, UNLIMITED);
-        assertThat(BalancePlan.of(image, Sizes.NONE, any -> true, UNLIMITED)).isEqualTo(plan);
+        BalancePlan plan = BalancePlan.of(image, MeasuredSizes.NONE, any -> true, UNLIMITED);
+        assertThat(BalancePlan.of(image, MeasuredSizes.NONE, any -> true, UNLIMITED))
+                .isEqualTo(plan);
         MetadataImage even = brokers(7, 2);
         for (Map.Entry<Integer, List<Integer>> each : after(image, plan).entrySet()) {
             even = add(even, each.getKey(), each.getValue());
         }
-        assertThat(BalancePlan.of(even, Sizes.NONE, any -> true, UNLIMITED).assignments())
+        assertThat(BalancePlan.of(even, MeasuredSizes.NONE, any -> true, UNLIMITED).assignments())
                 .isEmpty();
     }
 }

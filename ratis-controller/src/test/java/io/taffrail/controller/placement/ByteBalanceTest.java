@@ -163,10 +163,10 @@ class ByteBalanceTest {
         Layout cluster = new Layout(2, 0);
         cluster.create(8, 1, partition -> partition >= 6 ? 10 * GB : GB);
         cluster.change(0, broker -> broker.withReadOnly(true));
-        cluster.disks.put(0, new Sizes.Disk(14 * GB, -1));
+        cluster.disks.put(0, new MeasuredSizes.Disk(14 * GB, -1));
         assertThat(cluster.balance().movedReplicas()).isEqualTo(1);
         assertThat(cluster.bytes()).containsExactly(3 * GB, 23 * GB);
-        cluster.disks.put(0, new Sizes.Disk(14 * GB, 10 * GB));
+        cluster.disks.put(0, new MeasuredSizes.Disk(14 * GB, 10 * GB));
         assertThat(cluster.plan().assignments()).isEmpty();
     }
 
@@ -176,7 +176,7 @@ class ByteBalanceTest {
         cluster.create(6, 1, partition -> 0);
         cluster.change(0, broker -> broker.withReadOnly(true));
         cluster.addBrokers(1);
-        BalancePlan plan = BalancePlan.of(cluster.image, Sizes.NONE, any -> true, 100);
+        BalancePlan plan = BalancePlan.of(cluster.image, MeasuredSizes.NONE, any -> true, 100);
         assertThat(plan.movedReplicas()).isEqualTo(3);
         assertThat(plan.brokers()).isEmpty();
     }
@@ -187,8 +187,8 @@ class ByteBalanceTest {
         cluster.create(100, 1, partition -> GB);
         cluster.change(0, broker -> broker.withReadOnly(true));
         cluster.addBrokers(1);
-        cluster.disks.put(0, new Sizes.Disk(101 * GB, -1));
-        cluster.disks.put(1, new Sizes.Disk(10 * GB, 9 * GB));
+        cluster.disks.put(0, new MeasuredSizes.Disk(101 * GB, -1));
+        cluster.disks.put(1, new MeasuredSizes.Disk(10 * GB, 9 * GB));
         assertThat(cluster.balance().warnings())
                 .satisfiesExactly(
                         first -> assertThat(first).startsWith("broker 0 is full"),
@@ -220,7 +220,10 @@ class ByteBalanceTest {
         cluster.addBrokers(1);
         BalancePlan plan =
                 BalancePlan.of(
-                        cluster.image, new Sizes(cluster.sizes, cluster.disks), any -> true, 2);
+                        cluster.image,
+                        new MeasuredSizes(cluster.sizes, cluster.disks),
+                        any -> true,
+                        2);
         assertThat(plan.warnings()).singleElement().asString().contains("limited to 2 of");
         assertThat(plan.brokers().get(2).after()).isEqualTo(2 * GB);
 

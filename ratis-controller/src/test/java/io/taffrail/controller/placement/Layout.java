@@ -28,7 +28,7 @@ import java.util.stream.Stream;
 /** Cluster in which each placement and each plan takes effect at once. */
 final class Layout {
     final Map<TopicId, Map<Integer, Long>> sizes = new HashMap<>();
-    final Map<Integer, Sizes.Disk> disks = new HashMap<>();
+    final Map<Integer, MeasuredSizes.Disk> disks = new HashMap<>();
     MetadataImage image = MetadataImage.EMPTY;
     private final int racks;
 
@@ -49,7 +49,7 @@ final class Layout {
                     image.apply(
                             new MetadataChange.BrokerChanged(
                                     BalancePlanPropertyTest.broker(id, racks)));
-            disks.put(id, new Sizes.Disk(1L << 50, 1L << 50));
+            disks.put(id, new MeasuredSizes.Disk(1L << 50, 1L << 50));
         }
     }
 
@@ -83,10 +83,10 @@ final class Layout {
     }
 
     void addPartitions(TopicId id, int count, IntToLongFunction bytes) {
-        for (List<ReplicaPlace> places :
+        for (List<ReplicaLocation> places :
                 new ReplicaPlacer(image).place(id, count, topic(id).topic().replicationFactor())) {
             int partition = topic(id).partitions().size();
-            assign(id, partition, places.stream().map(ReplicaPlace::brokerId).toList());
+            assign(id, partition, places.stream().map(ReplicaLocation::brokerId).toList());
             sizes.get(id).put(partition, bytes.applyAsLong(partition));
         }
     }
@@ -121,7 +121,8 @@ final class Layout {
     }
 
     BalancePlan plan() {
-        return BalancePlan.of(image, new Sizes(sizes, disks), any -> true, Integer.MAX_VALUE);
+        return BalancePlan.of(
+                image, new MeasuredSizes(sizes, disks), any -> true, Integer.MAX_VALUE);
     }
 
     BalancePlan balance() {
@@ -136,7 +137,12 @@ final class Layout {
 
     void resize(TopicId id, int factor) {
         apply(
-                FactorPlan.of(image, new Sizes(sizes, disks), topic(id), factor, Integer.MAX_VALUE)
+                ReplicationFactorPlan.of(
+                                image,
+                                new MeasuredSizes(sizes, disks),
+                                topic(id),
+                                factor,
+                                Integer.MAX_VALUE)
                         .orElseThrow()
                         .assignments());
     }
@@ -147,7 +153,7 @@ final class Layout {
         List<PartitionEntry> held =
                 partitions().filter(each -> each.target().contains(brokerId)).toList();
         for (int from = 0; from < held.size(); from += 10) {
-            ReplicaPlacer placer = new ReplicaPlacer(image, new Sizes(sizes, disks));
+            ReplicaPlacer placer = new ReplicaPlacer(image, new MeasuredSizes(sizes, disks));
             for (PartitionEntry each : held.subList(from, Math.min(held.size(), from + 10))) {
                 assign(
                         each.topicId(),

@@ -47,7 +47,8 @@ class ReplicaPlacerPropertyTest {
                 false);
     }
 
-    private static List<List<ReplicaPlace>> place(MetadataImage image, int partitions, int factor) {
+    private static List<List<ReplicaLocation>> place(
+            MetadataImage image, int partitions, int factor) {
         return new ReplicaPlacer(image).place(new TopicId(1, 1), partitions, factor);
     }
 
@@ -69,11 +70,11 @@ class ReplicaPlacerPropertyTest {
         Map<Integer, Integer> replicas = new TreeMap<>();
         Map<Integer, Integer> leaders = new TreeMap<>();
         Map<DirectoryId, Integer> directories = new TreeMap<>();
-        for (List<ReplicaPlace> places : place(brokers(brokers, 0), partitions, factor)) {
-            assertThat(new HashSet<>(places.stream().map(ReplicaPlace::brokerId).toList()))
+        for (List<ReplicaLocation> places : place(brokers(brokers, 0), partitions, factor)) {
+            assertThat(new HashSet<>(places.stream().map(ReplicaLocation::brokerId).toList()))
                     .hasSize(factor);
             leaders.merge(places.get(0).brokerId(), 1, Integer::sum);
-            for (ReplicaPlace place : places) {
+            for (ReplicaLocation place : places) {
                 replicas.merge(place.brokerId(), 1, Integer::sum);
                 directories.merge(place.directoryId(), 1, Integer::sum);
             }
@@ -89,7 +90,7 @@ class ReplicaPlacerPropertyTest {
             @ForAll @IntRange(min = 1, max = 3) int perRack,
             @ForAll @IntRange(min = 1, max = 4) int wanted) {
         int factor = Math.min(wanted, racks * perRack);
-        for (List<ReplicaPlace> places : place(brokers(racks * perRack, racks), 20, factor)) {
+        for (List<ReplicaLocation> places : place(brokers(racks * perRack, racks), 20, factor)) {
             long spanned =
                     places.stream().map(place -> place.brokerId() % racks).distinct().count();
             assertThat(spanned).isEqualTo(Math.min(factor, racks));
@@ -120,6 +121,7 @@ class ReplicaPlacerPropertyTest {
         assertThat(new ReplicaPlacer(image).takers()).isEqualTo(2);
         assertThat(place(image, 10, 2))
                 .allSatisfy(places ->
-                        assertThat(places.stream().map(ReplicaPlace::brokerId)).doesNotContain(1));
+                        assertThat(places.stream().map(ReplicaLocation::brokerId))
+                                .doesNotContain(1));
     }
 }

@@ -4,8 +4,8 @@ package io.taffrail.controller.ratis;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.History;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.controller.decide.RandomHistory;
 import io.taffrail.controller.ratis.CommandCodec.Stamped;
 import java.io.IOException;
@@ -24,22 +24,22 @@ class CodecPropertyTest {
     @Property(tries = 15, shrinking = ShrinkingMode.OFF)
     void commandsAndStatesComeBackAsTheyWere(@ForAll long seed) throws IOException {
         History history = RandomHistory.run(seed, 100);
-        for (Command command : history.commands()) {
+        for (MetadataCommand command : history.commands()) {
             assertComesBack(command);
         }
         assertThat(SnapshotCodec.decode(SnapshotCodec.encode(history.state())))
                 .isEqualTo(history.state());
     }
 
-    private static void assertComesBack(Command command) {
+    private static void assertComesBack(MetadataCommand command) {
         ByteBuffer bytes = CommandCodec.encode(command, 42).asReadOnlyByteBuffer();
         assertThat(CommandCodec.decode(bytes)).contains(new Stamped(command, 42));
     }
 
     @Test
     void commandsWithoutFieldsComeBackToo() {
-        assertComesBack(new Command.ProveMajority());
-        assertComesBack(new Command.UnregisterBroker(7));
+        assertComesBack(new MetadataCommand.ProveMajority());
+        assertComesBack(new MetadataCommand.UnregisterBroker(7));
     }
 
     @Test

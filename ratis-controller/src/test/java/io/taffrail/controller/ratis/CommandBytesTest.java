@@ -3,8 +3,8 @@ package io.taffrail.controller.ratis;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.controller.decide.Command;
-import io.taffrail.controller.placement.Sizes;
+import io.taffrail.controller.decide.MetadataCommand;
+import io.taffrail.controller.placement.MeasuredSizes;
 import io.taffrail.controller.ratis.CommandCodec.Stamped;
 import io.taffrail.model.TopicId;
 import java.io.IOException;
@@ -24,8 +24,8 @@ class CommandBytesTest {
     @Test
     void everyCommandHasASample() {
         assertThat(SampleCommands.ALL)
-                .<Class<?>>map(Command::getClass)
-                .containsOnly(Command.class.getPermittedSubclasses());
+                .<Class<?>>map(MetadataCommand::getClass)
+                .containsOnly(MetadataCommand.class.getPermittedSubclasses());
     }
 
     @Test
@@ -48,11 +48,11 @@ class CommandBytesTest {
 
     @Test
     void aDrainKeepsItsSizes() {
-        Sizes sizes =
-                new Sizes(
+        MeasuredSizes sizes =
+                new MeasuredSizes(
                         Map.of(new TopicId(1, 2), Map.of(1, 0L, 3, 7L)),
-                        Map.of(4, new Sizes.Disk(100, -5, 9)));
-        Command drain = new Command.DrainBroker(7, 50, List.of(2), sizes);
+                        Map.of(4, new MeasuredSizes.Disk(100, -5, 9)));
+        MetadataCommand drain = new MetadataCommand.DrainBroker(7, 50, List.of(2), sizes);
 
         assertThat(
                         CommandCodec.decode(
@@ -60,7 +60,7 @@ class CommandBytesTest {
                 .contains(new Stamped(drain, TIME_MS));
     }
 
-    private static String line(Command command) {
+    private static String line(MetadataCommand command) {
         byte[] entry = CommandCodec.encode(command, TIME_MS).toByteArray();
         return command.getClass().getSimpleName() + " " + HexFormat.of().formatHex(entry);
     }

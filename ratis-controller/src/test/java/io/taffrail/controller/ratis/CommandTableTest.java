@@ -7,7 +7,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.taffrail.api.internal.v1.ControllerCommand;
 import io.taffrail.api.internal.v1.ControllerCommand.CommandCase;
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.controller.ratis.CommandTable.Row;
 import java.util.EnumSet;
 import org.junit.jupiter.api.Test;
@@ -17,7 +17,7 @@ class CommandTableTest {
     void everyCommandHasOneRow() {
         assertThat(CommandTable.rows())
                 .<Class<?>>map(Row::command)
-                .containsExactlyInAnyOrder(Command.class.getPermittedSubclasses());
+                .containsExactlyInAnyOrder(MetadataCommand.class.getPermittedSubclasses());
     }
 
     @Test

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.api.MetadataTranslator;
 import io.taffrail.api.internal.v1.MetadataDelta;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.quorum.Applied;
+import io.taffrail.controller.quorum.AppliedCommand;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
@@ -92,13 +92,13 @@ class ReleasedLogsTest {
         entry = bytes;
         LogEntryProto.Builder stored = LogEntryProto.newBuilder().setTerm(TERM).setIndex(index);
         stored.getStateMachineLogEntryBuilder().setLogData(ByteString.copyFrom(bytes));
-        Optional<Applied> applied = ControllerStateMachine.decide(state, stored.build(), at);
+        Optional<AppliedCommand> applied = ControllerStateMachine.decide(state, stored.build(), at);
         changes =
                 applied.stream()
                         .flatMap(made -> made.decision().changes().stream())
                         .map(this::asStored)
                         .toList();
-        state = applied.map(Applied::after).orElse(state.at(at));
+        state = applied.map(AppliedCommand::after).orElse(state.at(at));
     }
 
     private void compareChanges(byte[] bytes) throws IOException {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.ratis;
 
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.controller.decide.TierRequest;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.OffsetAndEpoch;
@@ -15,12 +15,12 @@ import io.taffrail.model.access.ResourceKind;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.Endpoint;
 import io.taffrail.model.cluster.ReplicaFault;
+import io.taffrail.model.tier.ManifestPointer;
 import io.taffrail.model.tier.ObjectName;
 import io.taffrail.model.tier.TierCommit;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TierState;
 import io.taffrail.model.tier.TopicTier;
-import io.taffrail.model.tier.Uploaded;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -45,80 +45,83 @@ final class SampleCommands {
     private static final SortedMap<String, String> CONFIGS =
             new TreeMap<>(Map.of("retention.ms", "60000", "flush", "commit"));
     private static final List<List<Integer>> ASSIGNMENTS = List.of(List.of(2, 1), List.of(1, 3));
-    private static final Command.PartitionSelector BY_ID =
-            new Command.PartitionSelector("orders", Optional.of(ID), 4);
+    private static final MetadataCommand.PartitionSelector BY_ID =
+            new MetadataCommand.PartitionSelector("orders", Optional.of(ID), 4);
     private static final TierId TIER = new TierId(new UUID(5, 6));
-    private static final Uploaded UPLOADED =
-            new Uploaded(new ObjectName(TIER, 2, 6), -7, 9, 1, new OffsetAndEpoch(11, 2), 1_000);
-    private static final Command.PartitionSelector BY_NAME =
-            new Command.PartitionSelector("orders", Optional.empty(), 5);
+    private static final ManifestPointer UPLOADED =
+            new ManifestPointer(
+                    new ObjectName(TIER, 2, 6), -7, 9, 1, new OffsetAndEpoch(11, 2), 1_000);
+    private static final MetadataCommand.PartitionSelector BY_NAME =
+            new MetadataCommand.PartitionSelector("orders", Optional.empty(), 5);
 
-    static final List<Command> ALL =
+    static final List<MetadataCommand> ALL =
             List.of(
-                    new Command.RegisterBroker(
+                    new MetadataCommand.RegisterBroker(
                             7,
                             PROCESS,
                             List.of(new Endpoint(Endpoint.Kind.API, new HostPort("node-7", 9650))),
                             Optional.of("rack-a"),
                             List.of(
-                                    new Command.DirectoryClaim(
+                                    new MetadataCommand.DirectoryClaim(
                                             DISK, OptionalLong.of(8), OptionalLong.of(9), true)),
                             1,
                             2,
                             "1.2.3",
                             true,
                             OptionalLong.of(0)),
-                    new Command.RegisterBroker(
+                    new MetadataCommand.RegisterBroker(
                             7,
                             PROCESS,
                             List.of(),
                             Optional.empty(),
-                            List.of(new Command.DirectoryClaim(DISK, NONE, NONE, false)),
+                            List.of(new MetadataCommand.DirectoryClaim(DISK, NONE, NONE, false)),
                             1,
                             1,
                             "",
                             false,
                             NONE),
-                    new Command.FenceBroker(7, 8, 9),
-                    new Command.UnfenceBroker(7, 8, 9),
-                    new Command.BeginControlledShutdown(7, 8),
-                    new Command.UnregisterBroker(7),
-                    new Command.UnregisterBroker(0),
-                    new Command.DecommissionBroker(7, true, OptionalLong.of(0)),
-                    new Command.DecommissionBroker(7, false, NONE),
-                    new Command.DrainBroker(7, 50),
-                    new Command.ReplaceDisk(7),
-                    new Command.ChangeBrokerState(
+                    new MetadataCommand.FenceBroker(7, 8, 9),
+                    new MetadataCommand.UnfenceBroker(7, 8, 9),
+                    new MetadataCommand.BeginControlledShutdown(7, 8),
+                    new MetadataCommand.UnregisterBroker(7),
+                    new MetadataCommand.UnregisterBroker(0),
+                    new MetadataCommand.DecommissionBroker(7, true, OptionalLong.of(0)),
+                    new MetadataCommand.DecommissionBroker(7, false, NONE),
+                    new MetadataCommand.DrainBroker(7, 50),
+                    new MetadataCommand.ReplaceDisk(7),
+                    new MetadataCommand.ChangeBrokerState(
                             7,
                             8,
                             true,
                             new TreeSet<>(List.of(DISK)),
                             new TreeSet<>(List.of(OTHER_DISK))),
-                    new Command.CreateTopic(ID, "orders", 6, 3, CONFIGS, ASSIGNMENTS),
-                    new Command.DeleteTopic("orders", Optional.of(ID)),
-                    new Command.DeleteTopic("orders", Optional.empty()),
-                    new Command.CreatePartitions("orders", Optional.of(ID), 8, ASSIGNMENTS),
-                    new Command.CreatePartitions("orders", Optional.empty(), 8, List.of()),
-                    new Command.AlterConfig(
+                    new MetadataCommand.CreateTopic(ID, "orders", 6, 3, CONFIGS, ASSIGNMENTS),
+                    new MetadataCommand.DeleteTopic("orders", Optional.of(ID)),
+                    new MetadataCommand.DeleteTopic("orders", Optional.empty()),
+                    new MetadataCommand.CreatePartitions("orders", Optional.of(ID), 8, ASSIGNMENTS),
+                    new MetadataCommand.CreatePartitions("orders", Optional.empty(), 8, List.of()),
+                    new MetadataCommand.AlterConfig(
                             "orders", Optional.of(ID), CONFIGS, new TreeSet<>(List.of("b", "a"))),
-                    new Command.AlterConfig(
+                    new MetadataCommand.AlterConfig(
                             "orders", Optional.empty(), new TreeMap<>(), new TreeSet<>()),
-                    new Command.ReassignPartitions(
+                    new MetadataCommand.ReassignPartitions(
                             List.of(
-                                    new Command.Move(BY_ID, Optional.of(List.of(3, 2))),
-                                    new Command.Move(BY_NAME, Optional.empty())),
+                                    new MetadataCommand.Move(BY_ID, Optional.of(List.of(3, 2))),
+                                    new MetadataCommand.Move(BY_NAME, Optional.empty())),
                             OptionalLong.of(1_000)),
-                    new Command.ReassignPartitions(
-                            List.of(new Command.Move(BY_NAME, Optional.of(List.of()))), NONE),
-                    new Command.EndMoveThrottle(),
-                    new Command.GrowTopics(50),
-                    new Command.ElectLeaders(true, List.of(BY_ID, BY_NAME), OptionalInt.of(0)),
-                    new Command.ElectLeaders(false, List.of(), OptionalInt.empty()),
-                    new Command.AcceptLoss(List.of(BY_NAME)),
-                    new Command.ChangeTiers(new TierRequest.AdoptStore(TIER.value())),
-                    new Command.ChangeTiers(new TierRequest.Forget(TIER)),
-                    new Command.ChangeTiers(new TierRequest.TakeOver(ID)),
-                    new Command.ChangeTiers(
+                    new MetadataCommand.ReassignPartitions(
+                            List.of(new MetadataCommand.Move(BY_NAME, Optional.of(List.of()))),
+                            NONE),
+                    new MetadataCommand.EndMoveThrottle(),
+                    new MetadataCommand.GrowTopics(50),
+                    new MetadataCommand.ElectLeaders(
+                            true, List.of(BY_ID, BY_NAME), OptionalInt.of(0)),
+                    new MetadataCommand.ElectLeaders(false, List.of(), OptionalInt.empty()),
+                    new MetadataCommand.AcceptLoss(List.of(BY_NAME)),
+                    new MetadataCommand.ChangeTiers(new TierRequest.AdoptStore(TIER.value())),
+                    new MetadataCommand.ChangeTiers(new TierRequest.Forget(TIER)),
+                    new MetadataCommand.ChangeTiers(new TierRequest.TakeOver(ID)),
+                    new MetadataCommand.ChangeTiers(
                             new TierRequest.Commit(
                                     List.of(
                                             new TierCommit(
@@ -139,7 +142,7 @@ final class SampleCommands {
                                                     0,
                                                     Optional.empty(),
                                                     Optional.empty())))),
-                    new Command.ChangeTiers(
+                    new MetadataCommand.ChangeTiers(
                             new TierRequest.Restore(
                                     "orders",
                                     TopicTier.fresh(ID, new TierId(new UUID(7, 8)))
@@ -151,41 +154,41 @@ final class SampleCommands {
                                     List.of(
                                             new TierState(3, 9, Optional.of(UPLOADED), false),
                                             TierState.NONE))),
-                    new Command.AlterPartition(
+                    new MetadataCommand.AlterPartition(
                             7,
                             8,
                             List.of(
-                                    new Command.Proposal(
+                                    new MetadataCommand.Proposal(
                                             ID,
                                             4,
                                             5,
                                             6,
-                                            List.of(new Command.IsrMember(2, 3)),
+                                            List.of(new MetadataCommand.IsrMember(2, 3)),
                                             true)),
                             new TreeSet<>(List.of(9, 1))),
-                    new Command.ReportReplica(
+                    new MetadataCommand.ReportReplica(
                             ID,
                             4,
                             5,
                             7,
                             8,
                             ReplicaFault.SUSPECT,
-                            new Command.SuspectLog(OptionalInt.of(0), 99)),
-                    new Command.ReportReplica(
+                            new MetadataCommand.SuspectLog(OptionalInt.of(0), 99)),
+                    new MetadataCommand.ReportReplica(
                             ID,
                             4,
                             5,
                             7,
                             8,
                             ReplicaFault.NONE,
-                            new Command.SuspectLog(OptionalInt.empty(), 0)),
-                    new Command.AllocateProducerIds(1_000),
-                    Command.AdoptTopicDefaults.of(CONFIGS),
-                    new Command.FinalizeFeatureLevel(
-                            2, List.of(new Command.NodeSoftware(7, 3, "1.2.3"))),
-                    new Command.Migrate(),
-                    new Command.ProveMajority(),
-                    new Command.AlterAccess(
+                            new MetadataCommand.SuspectLog(OptionalInt.empty(), 0)),
+                    new MetadataCommand.AllocateProducerIds(1_000),
+                    MetadataCommand.AdoptTopicDefaults.of(CONFIGS),
+                    new MetadataCommand.FinalizeFeatureLevel(
+                            2, List.of(new MetadataCommand.NodeSoftware(7, 3, "1.2.3"))),
+                    new MetadataCommand.Migrate(),
+                    new MetadataCommand.ProveMajority(),
+                    new MetadataCommand.AlterAccess(
                             new AccessChange(
                                     List.of(rule(Operation.READ)),
                                     List.of(rule(Operation.WRITE)),

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.ratis;
 
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.CommandResult;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.decide.Decision;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.controller.decide.MisplacedLeaders;
 import io.taffrail.controller.placement.BalancePlan;
-import io.taffrail.controller.placement.Sizes;
+import io.taffrail.controller.placement.MeasuredSizes;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.DirectoryId;
@@ -59,7 +59,8 @@ public final class ScaleBenchmark {
         double look = bestMillis(() -> MisplacedLeaders.find(state, id -> true, 50));
         double drain = bestMillis(() -> drain(1));
         double plan =
-                bestMillis(() -> BalancePlan.of(state.image(), Sizes.NONE, any -> true, 1_000));
+                bestMillis(() ->
+                        BalancePlan.of(state.image(), MeasuredSizes.NONE, any -> true, 1_000));
         System.out.printf(
                 "%,d partitions: heap %d MiB, built in %.1f s, fencing a leader of %,d %.0f ms,"
                         + " snapshot %.1f MiB written in %.0f ms, read in %.0f ms; looking for"
@@ -108,7 +109,7 @@ public final class ScaleBenchmark {
     private void build(int partitions) {
         for (int brokerId = 0; brokerId < BROKERS; brokerId++) {
             apply(registration(brokerId));
-            apply(new Command.UnfenceBroker(brokerId, index, 1));
+            apply(new MetadataCommand.UnfenceBroker(brokerId, index, 1));
         }
         int topics = partitions / PARTITIONS_OF_A_TOPIC;
         int ledByOne = LED_BY_ONE / PARTITIONS_OF_A_TOPIC;
@@ -117,14 +118,14 @@ public final class ScaleBenchmark {
         }
     }
 
-    private static Command registration(int brokerId) {
-        return new Command.RegisterBroker(
+    private static MetadataCommand registration(int brokerId) {
+        return new MetadataCommand.RegisterBroker(
                 brokerId,
                 new UUID(1, brokerId),
                 List.of(new Endpoint(Endpoint.Kind.API, new HostPort("host-" + brokerId, 9650))),
                 Optional.of("rack-" + brokerId % 10),
                 List.of(
-                        new Command.DirectoryClaim(
+                        new MetadataCommand.DirectoryClaim(
                                 new DirectoryId(new UUID(2, brokerId)),
                                 OptionalLong.empty(),
                                 OptionalLong.empty(),
@@ -136,8 +137,8 @@ public final class ScaleBenchmark {
                 OptionalLong.empty());
     }
 
-    private static Command placed(int topic) {
-        return new Command.CreateTopic(
+    private static MetadataCommand placed(int topic) {
+        return new MetadataCommand.CreateTopic(
                 new TopicId(7, topic),
                 "topic-" + topic,
                 PARTITIONS_OF_A_TOPIC,
@@ -146,17 +147,17 @@ public final class ScaleBenchmark {
                 List.of());
     }
 
-    private static Command ledByTheFirst(int topic) {
+    private static MetadataCommand ledByTheFirst(int topic) {
         List<List<Integer>> assignments = new ArrayList<>();
         for (int partition = 0; partition < PARTITIONS_OF_A_TOPIC; partition++) {
             int second = 1 + (topic * PARTITIONS_OF_A_TOPIC + partition) % (BROKERS - 2);
             assignments.add(List.of(0, second, second + 1));
         }
-        return new Command.CreateTopic(
+        return new MetadataCommand.CreateTopic(
                 new TopicId(7, topic), "topic-" + topic, 0, 0, new TreeMap<>(), assignments);
     }
 
-    private void apply(Command command) {
+    private void apply(MetadataCommand command) {
         index++;
         MetadataVersion at = new MetadataVersion(1, index);
         state = state.after(state.decide(command, at, index), at);
@@ -164,17 +165,18 @@ public final class ScaleBenchmark {
 
     private ControllerState fence(int brokerId) {
         long epoch = state.image().broker(brokerId).orElseThrow().brokerEpoch();
-        return after(new Command.FenceBroker(brokerId, epoch, 1), state);
+        return after(new MetadataCommand.FenceBroker(brokerId, epoch, 1), state);
     }
 
     private ControllerState drain(int brokerId) {
-        Command leaves = new Command.DecommissionBroker(brokerId, false, OptionalLong.empty());
-        return after(new Command.DrainBroker(brokerId, 50), after(leaves, state));
+        MetadataCommand leaves =
+                new MetadataCommand.DecommissionBroker(brokerId, false, OptionalLong.empty());
+        return after(new MetadataCommand.DrainBroker(brokerId, 50), after(leaves, state));
     }
 
-    private ControllerState after(Command command, ControllerState before) {
+    private ControllerState after(MetadataCommand command, ControllerState before) {
         MetadataVersion next = new MetadataVersion(1, index + 1);
-        Decision decision = before.decide(command, next, index);
+        CommandResult decision = before.decide(command, next, index);
         if (decision.changes().isEmpty()) {
             throw new IllegalStateException(command + " changes nothing");
         }

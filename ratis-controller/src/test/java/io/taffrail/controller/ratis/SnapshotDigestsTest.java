@@ -28,8 +28,8 @@ class SnapshotDigestsTest {
 
         SnapshotDigests.repair(folder);
 
-        assertThat(StoredState.snapshots(folder)).hasSize(2);
-        for (Path each : StoredState.snapshots(folder)) {
+        assertThat(StoppedControllerState.snapshots(folder)).hasSize(2);
+        for (Path each : StoppedControllerState.snapshots(folder)) {
             assertThat(MD5FileUtil.readStoredMd5ForFile(each.toFile()))
                     .isEqualTo(MD5FileUtil.computeMd5ForFile(each.toFile()));
         }

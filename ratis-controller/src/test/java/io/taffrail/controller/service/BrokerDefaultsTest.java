@@ -6,9 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.taffrail.api.internal.v1.RegisterBroker;
 import io.taffrail.api.v1.CreateTopicRequest;
-import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.History;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.model.cluster.FeatureLevel;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
@@ -43,7 +43,7 @@ class BrokerDefaultsTest {
                 .as("the controller lacks the line")
                 .hasMessageContaining("broker 0");
 
-        history.apply(Command.AdoptTopicDefaults.of(Map.of("retention.ms", "-1")));
+        history.apply(MetadataCommand.AdoptTopicDefaults.of(Map.of("retention.ms", "-1")));
         assertThatCode(this::check).doesNotThrowAnyException();
     }
 

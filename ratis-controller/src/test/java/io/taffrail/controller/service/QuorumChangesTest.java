@@ -5,15 +5,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Status;
 import io.taffrail.api.v1.TransferControllerLeadershipRequest;
-import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.membership.GroupChangeException;
-import io.taffrail.controller.membership.GroupChanges;
-import io.taffrail.controller.membership.GroupPeer;
-import io.taffrail.controller.quorum.Applied;
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.decide.MetadataCommand;
+import io.taffrail.controller.membership.QuorumChangeException;
+import io.taffrail.controller.membership.QuorumReconfiguration;
+import io.taffrail.controller.membership.QuorumVoter;
+import io.taffrail.controller.quorum.AppliedCommand;
 import io.taffrail.controller.quorum.Quorum;
 import io.taffrail.controller.quorum.QuorumMember;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.cluster.DirectoryId;
@@ -34,13 +34,13 @@ class QuorumChangesTest {
             new QuorumChanges(group, () -> group, null, address -> false, 1);
 
     /** Member 1 of a group of two. It leads at first. */
-    private static final class Group implements Quorum, GroupChanges {
+    private static final class Group implements Quorum, QuorumReconfiguration {
         private final CompletableFuture<Void> transfer = new CompletableFuture<>();
         private int leaderId = 1;
         private long term = 5;
 
-        private static PeerName name(int nodeId) {
-            return new PeerName(nodeId, new DirectoryId(new UUID(nodeId, nodeId)));
+        private static RaftPeerName name(int nodeId) {
+            return new RaftPeerName(nodeId, new DirectoryId(new UUID(nodeId, nodeId)));
         }
 
         private static HostPort address(int nodeId) {
@@ -52,19 +52,19 @@ class QuorumChangesTest {
         }
 
         @Override
-        public List<GroupPeer> peers() {
+        public List<QuorumVoter> peers() {
             return List.of(
-                    new GroupPeer(name(1), address(1), address(1)),
-                    new GroupPeer(name(2), address(2), address(2)));
+                    new QuorumVoter(name(1), address(1), address(1)),
+                    new QuorumVoter(name(2), address(2), address(2)));
         }
 
         @Override
-        public CompletableFuture<Void> transferTo(PeerName name) {
+        public CompletableFuture<Void> transferTo(RaftPeerName name) {
             return transfer;
         }
 
         @Override
-        public CompletableFuture<Void> change(List<PeerName> from, List<GroupPeer> to) {
+        public CompletableFuture<Void> change(List<RaftPeerName> from, List<QuorumVoter> to) {
             throw new AssertionError("the members must not change");
         }
 
@@ -136,7 +136,7 @@ class QuorumChangesTest {
         }
 
         @Override
-        public CompletableFuture<Applied> submit(Command command, long timeMs) {
+        public CompletableFuture<AppliedCommand> submit(MetadataCommand command, long timeMs) {
             throw new AssertionError("nothing is written");
         }
     }
@@ -151,13 +151,13 @@ class QuorumChangesTest {
         group.leaderId = leaderId;
         group.term = term;
         group.transfer.completeExceptionally(
-                new GroupChangeException(LogError.QUORUM_CHANGE_FAILED, "lost", null));
+                new QuorumChangeException(LogError.QUORUM_CHANGE_FAILED, "lost", null));
         return answer.handle((done, thrown) -> thrown).join();
     }
 
     @Test
     void whatChangedNothingIsSaidAsItIs() {
-        assertThat(transferFails(1, 5)).hasRootCauseInstanceOf(GroupChangeException.class);
+        assertThat(transferFails(1, 5)).hasRootCauseInstanceOf(QuorumChangeException.class);
     }
 
     @Test

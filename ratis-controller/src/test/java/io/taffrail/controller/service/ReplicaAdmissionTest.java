@@ -9,10 +9,10 @@ import io.taffrail.api.internal.v1.AdministerRequest;
 import io.taffrail.api.internal.v1.DirectoryRegistration;
 import io.taffrail.api.internal.v1.RegisterBroker;
 import io.taffrail.api.v1.CreateTopicRequest;
-import io.taffrail.controller.decide.Command;
-import io.taffrail.controller.quorum.Applied;
-import io.taffrail.controller.ratis.BrokerCommands;
-import io.taffrail.controller.service.ClusterUpkeepTest.LocalLog;
+import io.taffrail.controller.decide.MetadataCommand;
+import io.taffrail.controller.quorum.AppliedCommand;
+import io.taffrail.controller.ratis.BrokerCommandTranslator;
+import io.taffrail.controller.service.ClusterMaintenanceTest.LocalLog;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
@@ -51,12 +51,14 @@ class ReplicaAdmissionTest {
                         .setMaxClusterReplicas(maxInCluster)
                         .build();
         reported.report(registration);
-        accepted(BrokerCommands.toModel(registration));
-        accepted(new Command.UnfenceBroker(id, log.state().image().version().index(), log.term()));
+        accepted(BrokerCommandTranslator.toModel(registration));
+        accepted(
+                new MetadataCommand.UnfenceBroker(
+                        id, log.state().image().version().index(), log.term()));
     }
 
-    private static Command topic(String name, int partitions, int brokerId) {
-        return new Command.CreateTopic(
+    private static MetadataCommand topic(String name, int partitions, int brokerId) {
+        return new MetadataCommand.CreateTopic(
                 TopicId.random(),
                 name,
                 0,
@@ -65,17 +67,17 @@ class ReplicaAdmissionTest {
                 Collections.nCopies(partitions, List.of(brokerId)));
     }
 
-    private static Command move(String topic, Integer... target) {
-        return new Command.ReassignPartitions(
+    private static MetadataCommand move(String topic, Integer... target) {
+        return new MetadataCommand.ReassignPartitions(
                 List.of(
-                        new Command.Move(
-                                new Command.PartitionSelector(topic, Optional.empty(), 0),
+                        new MetadataCommand.Move(
+                                new MetadataCommand.PartitionSelector(topic, Optional.empty(), 0),
                                 Optional.of(List.of(target)))),
                 OptionalLong.empty());
     }
 
-    private CompletableFuture<Applied> decided(Command command) {
-        CompletableFuture<Applied> result = admission.propose(command);
+    private CompletableFuture<AppliedCommand> decided(MetadataCommand command) {
+        CompletableFuture<AppliedCommand> result = admission.propose(command);
         while (!checks.isEmpty()) {
             assertThat(checks).as("checks that could run at once").hasSize(1);
             checks.remove().run();
@@ -83,11 +85,11 @@ class ReplicaAdmissionTest {
         return result;
     }
 
-    private void accepted(Command command) {
+    private void accepted(MetadataCommand command) {
         assertThat(decided(command)).isCompleted();
     }
 
-    private void refused(Command command, String why) {
+    private void refused(MetadataCommand command, String why) {
         assertThatThrownBy(decided(command)::join)
                 .hasMessageContainingAll("FAILED_PRECONDITION", why);
         assertThat(log.proposed).doesNotContain(command);
@@ -102,9 +104,9 @@ class ReplicaAdmissionTest {
 
         String why = "broker.max.replicas is 2 on node 1";
         refused(topic("c", 1, 1), why);
-        refused(new Command.CreatePartitions("a", Optional.empty(), 3, List.of()), why);
+        refused(new MetadataCommand.CreatePartitions("a", Optional.empty(), 3, List.of()), why);
         refused(move("b", 1), why);
-        refused(new Command.DecommissionBroker(2, false, OptionalLong.empty()), why);
+        refused(new MetadataCommand.DecommissionBroker(2, false, OptionalLong.empty()), why);
     }
 
     @Test
@@ -121,7 +123,7 @@ class ReplicaAdmissionTest {
     @Test
     void simultaneousRequestsShareTheRoom() {
         broker(1, 3, 100);
-        CompletableFuture<Applied> first = admission.propose(topic("a", 2, 1));
+        CompletableFuture<AppliedCommand> first = admission.propose(topic("a", 2, 1));
         refused(topic("b", 2, 1), "would have 4 replicas");
         assertThat(first).isCompleted();
     }
@@ -134,7 +136,7 @@ class ReplicaAdmissionTest {
 
     @Test
     void groupsMayExceedTheLimitAndDoNotStopOtherBrokers() {
-        accepted(new Command.FinalizeFeatureLevel(FeatureLevel.MAX, List.of()));
+        accepted(new MetadataCommand.FinalizeFeatureLevel(FeatureLevel.MAX, List.of()));
         broker(1, 2, 100);
         broker(2, 2, 100);
         accepted(topic(TopicEntry.GROUPS, 32, 1));

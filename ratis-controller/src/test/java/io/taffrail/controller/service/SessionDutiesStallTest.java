@@ -8,8 +8,8 @@ import io.taffrail.api.internal.v1.DirectoryRegistration;
 import io.taffrail.api.internal.v1.Heartbeat;
 import io.taffrail.api.internal.v1.RegisterBroker;
 import io.taffrail.api.internal.v1.SessionRequest;
-import io.taffrail.controller.decide.Command;
-import io.taffrail.controller.service.ClusterUpkeepTest.LocalLog;
+import io.taffrail.controller.decide.MetadataCommand;
+import io.taffrail.controller.service.ClusterMaintenanceTest.LocalLog;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.testsupport.SimulatedClock;
 import io.taffrail.testsupport.StreamStub;
@@ -25,12 +25,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 class SessionDutiesStallTest {
     private final LocalLog log = new LocalLog();
     private final SimulatedClock clock = new SimulatedClock();
-    private final SessionDuties duties =
-            new SessionDuties(
+    private final BrokerSessionHandler duties =
+            new BrokerSessionHandler(
                     () -> "cluster",
                     log,
                     clock,
-                    new BrokerSessions(Duration.ofSeconds(3), Duration.ofMillis(500)),
+                    new BrokerLivenessTracker(Duration.ofSeconds(3), Duration.ofMillis(500)),
                     Runnable::run,
                     Runnable::run,
                     address -> false,
@@ -49,13 +49,14 @@ class SessionDutiesStallTest {
                                                             DirectoryIdTranslator.toProto(
                                                                     new UUID(1, 1)))))
                     .build();
-    private final SessionStream session = new SessionStream(duties, new StreamStub<>());
+    private final BrokerSessionStream session = new BrokerSessionStream(duties, new StreamStub<>());
 
     @BeforeEach
     void join() {
         session.onNext(registration);
         long epoch = log.state().image().broker(1).orElseThrow().brokerEpoch();
-        assertThat(log.propose(new Command.UnfenceBroker(1, epoch, log.term()))).isCompleted();
+        assertThat(log.propose(new MetadataCommand.UnfenceBroker(1, epoch, log.term())))
+                .isCompleted();
     }
 
     private boolean isFencedAfterTenSeconds(Runnable beforeEachTick) {
@@ -64,7 +65,7 @@ class SessionDutiesStallTest {
             beforeEachTick.run();
             duties.tick();
         }
-        return log.proposed.stream().anyMatch(Command.FenceBroker.class::isInstance);
+        return log.proposed.stream().anyMatch(MetadataCommand.FenceBroker.class::isInstance);
     }
 
     @ParameterizedTest
@@ -72,7 +73,7 @@ class SessionDutiesStallTest {
     void p6ABrokerThatWaitsForTheControllersDiskIsNotSilent(boolean reconnects) {
         log.disk = new CompletableFuture<>();
         if (reconnects) {
-            new SessionStream(duties, new StreamStub<>()).onNext(registration);
+            new BrokerSessionStream(duties, new StreamStub<>()).onNext(registration);
         } else {
             session.onNext(
                     SessionRequest.newBuilder()

@@ -15,8 +15,8 @@ import io.taffrail.api.MetadataTranslator;
 import io.taffrail.api.internal.v1.MetadataServiceGrpc;
 import io.taffrail.api.internal.v1.WatchMetadataRequest;
 import io.taffrail.api.internal.v1.WatchMetadataResponse;
+import io.taffrail.controller.decide.ControllerOnlyState;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.decide.Ledger;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataChange;
@@ -45,7 +45,7 @@ class SlowWatcherTest {
     private static final long DEADLINE_SECONDS = 60;
 
     private final ExecutorService executor = Executors.newSingleThreadExecutor();
-    private final DeltaRing ring = new DeltaRing(3, 1_000);
+    private final MetadataDeltaRing ring = new MetadataDeltaRing(3, 1_000);
     private final MetadataFeed feed =
             new MetadataFeed(() -> "cluster", Clock.SYSTEM, executor, ring);
     private Server server;
@@ -94,7 +94,7 @@ class SlowWatcherTest {
             image = image.apply(change);
         }
         image = image.at(new MetadataVersion(1, number));
-        feed.applied(changes, new ControllerState(image, Ledger.EMPTY));
+        feed.applied(changes, new ControllerState(image, ControllerOnlyState.EMPTY));
     }
 
     @Test

@@ -11,11 +11,11 @@ import io.taffrail.logstore.files.Checksum;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.tier.BackupPoint;
 import io.taffrail.model.tier.TierId;
-import io.taffrail.tier.bucket.Downloads;
-import io.taffrail.tier.bucket.Listing;
-import io.taffrail.tier.bucket.MarkerFolder;
-import io.taffrail.tier.format.Envelope;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.bucket.CheckedDownloads;
+import io.taffrail.tier.bucket.StoreFolderListing;
+import io.taffrail.tier.bucket.SuccessorMarkerFolder;
+import io.taffrail.tier.format.ObjectEnvelope;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.store.StoreException.Kind;
@@ -38,7 +38,7 @@ public record BackupStore(ObjectStore store, int maxIndexBytes) {
     /** Size up to which a data object is filled. Only a single larger entry exceeds it. */
     public static final int OBJECT_BYTES = 8 << 20;
 
-    private static final Envelope INDEX = new Envelope(0x54464249, 1); // "TFBI"
+    private static final ObjectEnvelope INDEX = new ObjectEnvelope(0x54464249, 1); // "TFBI"
 
     /** Returns all pieces of a point. */
     public static Stream<BackupPiece> piecesOf(BackupIndex index) {
@@ -49,9 +49,9 @@ public record BackupStore(ObjectStore store, int maxIndexBytes) {
 
     /** Returns the contents of a point. */
     public BackupIndex index(BackupPoint point) throws StoreException {
-        String key = BackupKeys.of(point);
+        String key = BackupObjectKeys.of(point);
         ByteBuffer bytes =
-                Downloads.checked(() -> describe(key), () -> whole(key), INDEX::isIntact);
+                CheckedDownloads.checked(() -> describe(key), () -> whole(key), INDEX::isIntact);
         try {
             BackupIndex index =
                     INDEX.decode(bytes, BackupIndex.parser())
@@ -64,7 +64,7 @@ public record BackupStore(ObjectStore store, int maxIndexBytes) {
             BackupPoint own = BackupTranslator.toModel(index.getName());
             if (!own.equals(point)) {
                 throw new StoreException(
-                        Kind.DAMAGED, describe(key) + " is a copy of " + BackupKeys.of(own));
+                        Kind.DAMAGED, describe(key) + " is a copy of " + BackupObjectKeys.of(own));
             }
             return index;
         } catch (InvalidProtocolBufferException | IllegalArgumentException e) {
@@ -109,26 +109,26 @@ public record BackupStore(ObjectStore store, int maxIndexBytes) {
         if (bytes.length > maxIndexBytes) {
             throw tooLarge("the index of the recovery point");
         }
-        String key = BackupKeys.of(BackupTranslator.toModel(index.getName()));
-        store.put(key, Content.of(bytes));
+        String key = BackupObjectKeys.of(BackupTranslator.toModel(index.getName()));
+        store.put(key, ObjectContent.of(bytes));
         var _ =
-                Downloads.checked(
+                CheckedDownloads.checked(
                         () -> describe(key), () -> whole(key), ByteBuffer.wrap(bytes)::equals);
     }
 
     /** Returns the entries of a piece. */
     public ByteBuffer entries(UUID clusterId, BackupPiece piece) throws StoreException {
-        String key = new BackupKeys(clusterId).of(piece.getObject());
-        return Downloads.checked(
+        String key = new BackupObjectKeys(clusterId).of(piece.getObject());
+        return CheckedDownloads.checked(
                 () -> describe(key),
                 () -> store.get(key, piece.getPosition(), piece.getBytes()),
                 bytes -> Checksum.of(bytes) == piece.getCrc32C());
     }
 
     /** Returns the backups of all clusters, also of those that have no point left. */
-    public List<Series> allSeries() throws StoreException {
-        List<Series> all = new ArrayList<>();
-        for (String name : store.folders(BackupKeys.ROOT)) {
+    public List<BackupSeries> allSeries() throws StoreException {
+        List<BackupSeries> all = new ArrayList<>();
+        for (String name : store.folders(BackupObjectKeys.ROOT)) {
             Optional<TierId> id = TierId.parse(name);
             if (id.isPresent()) {
                 all.add(series(id.get().value()));
@@ -137,18 +137,18 @@ public record BackupStore(ObjectStore store, int maxIndexBytes) {
         return all;
     }
 
-    public Series series(UUID clusterId) throws StoreException {
-        BackupKeys keys = new BackupKeys(clusterId);
+    public BackupSeries series(UUID clusterId) throws StoreException {
+        BackupObjectKeys keys = new BackupObjectKeys(clusterId);
         List<BackupPoint> points = new ArrayList<>();
-        Listing.forEach(
+        StoreFolderListing.forEach(
                 store, keys.points(), listed -> keys.pointOf(listed.key()).ifPresent(points::add));
         Collections.reverse(points);
-        return new Series(clusterId, points, markersOf(clusterId).successors());
+        return new BackupSeries(clusterId, points, markersOf(clusterId).successors());
     }
 
     /** Returns the markers that say who has taken over from a cluster (B16). */
-    public MarkerFolder markersOf(UUID clusterId) {
-        return new MarkerFolder(store, new BackupKeys(clusterId).markers());
+    public SuccessorMarkerFolder markersOf(UUID clusterId) {
+        return new SuccessorMarkerFolder(store, new BackupObjectKeys(clusterId).markers());
     }
 
     /** Throws a refusal if another cluster has taken over from this one. */
@@ -169,7 +169,7 @@ public record BackupStore(ObjectStore store, int maxIndexBytes) {
      * @param lastAttempt returns the number of the cluster's latest attempt at present
      */
     public void requireOnlyWriter(UUID clusterId, LongSupplier lastAttempt) throws StoreException {
-        BackupKeys keys = new BackupKeys(clusterId);
+        BackupObjectKeys keys = new BackupObjectKeys(clusterId);
         Optional<BackupPoint> foreign =
                 store.list(keys.points(), keys.pointsAfter(lastAttempt.getAsLong())).stream()
                         .flatMap(listed -> keys.pointOf(listed.key()).stream())
@@ -191,9 +191,9 @@ public record BackupStore(ObjectStore store, int maxIndexBytes) {
      * @param random the same if the call is repeated
      */
     public void claim(UUID clusterId, long attempt, UUID random) throws StoreException {
-        BackupKeys keys = new BackupKeys(clusterId);
+        BackupObjectKeys keys = new BackupObjectKeys(clusterId);
         String own = keys.claim(attempt, random);
-        store.put(own, Content.of("taffrail-claim 1\n".getBytes(UTF_8)));
+        store.put(own, ObjectContent.of("taffrail-claim 1\n".getBytes(UTF_8)));
         String start = keys.claimsTo(attempt);
         List<ObjectStore.Listed> page = store.list(keys.claims(), start);
         if (page.size() == 1 && page.get(0).key().equals(own)) {

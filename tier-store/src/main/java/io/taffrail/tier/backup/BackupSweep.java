@@ -6,7 +6,7 @@ import io.taffrail.api.internal.v1.BackupObjectName;
 import io.taffrail.api.internal.v1.BackupPiece;
 import io.taffrail.model.tier.BackupChange.Kept;
 import io.taffrail.model.tier.BackupPoint;
-import io.taffrail.tier.bucket.Listing;
+import io.taffrail.tier.bucket.StoreFolderListing;
 import io.taffrail.tier.store.StoreException;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -114,7 +114,7 @@ public record BackupSweep(BackupStore backups, UUID clusterId) {
      */
     public int deleteRecovered(BackupPoint lastKnown) throws StoreException {
         backups.requireOwner(clusterId);
-        Series former = backups.series(lastKnown.clusterId());
+        BackupSeries former = backups.series(lastKnown.clusterId());
         if (!former.successors().isEmpty()
                 || former.points().stream()
                         .anyMatch(point -> point.number() > lastKnown.number())) {
@@ -130,11 +130,11 @@ public record BackupSweep(BackupStore backups, UUID clusterId) {
      */
     public int deletePredecessors() throws StoreException {
         backups.requireOwner(clusterId);
-        List<Series> all = backups.allSeries();
+        List<BackupSeries> all = backups.allSeries();
         List<UUID> line = new ArrayList<>(List.of(clusterId));
         int count = 0;
         for (int i = 0; i < line.size(); i++) {
-            for (Series series : all) {
+            for (BackupSeries series : all) {
                 if (series.successors().equals(List.of(line.get(i)))
                         && !line.contains(series.clusterId())) {
                     line.add(series.clusterId());
@@ -146,7 +146,7 @@ public record BackupSweep(BackupStore backups, UUID clusterId) {
     }
 
     private record Contents(
-            BackupKeys keys,
+            BackupObjectKeys keys,
             List<BackupPoint> points,
             Map<BackupObjectName, Long> sizes,
             Map<String, Long> claims) {}
@@ -154,11 +154,11 @@ public record BackupSweep(BackupStore backups, UUID clusterId) {
     private Contents list(UUID of) throws StoreException {
         Contents contents =
                 new Contents(
-                        new BackupKeys(of),
+                        new BackupObjectKeys(of),
                         new ArrayList<>(),
                         new LinkedHashMap<>(),
                         new LinkedHashMap<>());
-        Listing.forEach(
+        StoreFolderListing.forEach(
                 backups.store(),
                 contents.keys.folder(),
                 listed -> {
@@ -178,7 +178,7 @@ public record BackupSweep(BackupStore backups, UUID clusterId) {
             throws StoreException {
         List<String> keys =
                 Stream.concat(
-                                listed.points.stream().filter(points).map(BackupKeys::of),
+                                listed.points.stream().filter(points).map(BackupObjectKeys::of),
                                 listed.sizes.keySet().stream().filter(objects).map(listed.keys::of))
                         .toList();
         for (String key : keys) {

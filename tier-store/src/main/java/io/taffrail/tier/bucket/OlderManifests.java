@@ -15,7 +15,7 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Search of one partition for {@link OlderRecords} (S14). For one thread. Blocks.
+ * Search of one partition for {@link OlderManifestRecords} (S14). For one thread. Blocks.
  *
  * @param sizes data objects in the store, in the order in which they were written
  */
@@ -27,7 +27,7 @@ record OlderManifests(PartitionObjects objects, Map<ObjectKey, Long> sizes, Tier
      * Returns the records of the oldest manifest that has some, because a restore from it reaches
      * back furthest. Passes over tiers that are only read: their own cluster has its own log start.
      */
-    Optional<OlderRecords> find() throws StoreException {
+    Optional<OlderManifestRecords> find() throws StoreException {
         if (highest.getLogStartOffset() == 0 || sizes.isEmpty()) {
             return Optional.empty();
         }
@@ -35,7 +35,7 @@ record OlderManifests(PartitionObjects objects, Map<ObjectKey, Long> sizes, Tier
         for (int i = tiers.size() - 1; i >= 0; i--) {
             for (ObjectName name : candidatesIn(tiers.get(i))) {
                 Optional<TierManifest> older = objects.intactManifest(name);
-                Optional<OlderRecords> records =
+                Optional<OlderManifestRecords> records =
                         older.isPresent() ? recordsOf(older.get()) : Optional.empty();
                 if (records.isPresent()) {
                     return records;
@@ -61,7 +61,7 @@ record OlderManifests(PartitionObjects objects, Map<ObjectKey, Long> sizes, Tier
         return names;
     }
 
-    private Optional<OlderRecords> recordsOf(TierManifest older) throws StoreException {
+    private Optional<OlderManifestRecords> recordsOf(TierManifest older) throws StoreException {
         long start = older.getLogStartOffset();
         if (start >= highest.getLogStartOffset()) {
             return Optional.empty();
@@ -72,13 +72,13 @@ record OlderManifests(PartitionObjects objects, Map<ObjectKey, Long> sizes, Tier
             return Optional.empty();
         }
         return Optional.of(
-                new OlderRecords(
+                new OlderManifestRecords(
                         ObjectKey.of(older),
                         Math.max(start, present.get(0).getFirstOffset()),
                         Math.min(
                                 highest.getLogStartOffset(),
                                 present.get(present.size() - 1).getEndOffset()),
-                        OlderRecords.Highest.of(highest)));
+                        OlderManifestRecords.Highest.of(highest)));
     }
 
     /** Adds the whole objects with entries that begin below the highest manifest's log start. */

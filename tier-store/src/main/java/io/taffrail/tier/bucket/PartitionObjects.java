@@ -9,12 +9,12 @@ import io.taffrail.api.internal.v1.TierNode;
 import io.taffrail.api.internal.v1.TierPage;
 import io.taffrail.api.internal.v1.TierSection;
 import io.taffrail.logstore.files.Checksum;
+import io.taffrail.model.tier.ManifestPointer;
 import io.taffrail.model.tier.ObjectName;
 import io.taffrail.model.tier.TierId;
-import io.taffrail.model.tier.Uploaded;
-import io.taffrail.tier.format.Manifests;
+import io.taffrail.tier.format.ManifestFormat;
 import io.taffrail.tier.format.ObjectKey;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.store.StoreException.Kind;
@@ -38,9 +38,9 @@ public record PartitionObjects(ObjectStore store, int partition) {
     }
 
     /** Returns the manifest that the metadata points to. */
-    public TierManifest manifest(Uploaded pointer) throws StoreException {
+    public TierManifest manifest(ManifestPointer pointer) throws StoreException {
         return manifest(
-                pointer.manifest(), bytes -> Manifests.checksumOf(bytes) == pointer.crc32c());
+                pointer.manifest(), bytes -> ManifestFormat.checksumOf(bytes) == pointer.crc32c());
     }
 
     /** Returns a manifest, or empty if it is missing or damaged. */
@@ -61,11 +61,11 @@ public record PartitionObjects(ObjectStore store, int partition) {
         ByteBuffer bytes =
                 checked(
                         key,
-                        () -> store.getWhole(key.toString(), Manifests.MAX_BYTES),
-                        found -> Manifests.isIntact(found) && isExpected.test(found));
+                        () -> store.getWhole(key.toString(), ManifestFormat.MAX_BYTES),
+                        found -> ManifestFormat.isIntact(found) && isExpected.test(found));
         try {
             TierManifest manifest =
-                    Manifests.decode(bytes)
+                    ManifestFormat.decode(bytes)
                             .orElseThrow(() ->
                                     new StoreException(
                                             Kind.REFUSED,
@@ -133,7 +133,7 @@ public record PartitionObjects(ObjectStore store, int partition) {
 
     /** Visits the objects in a folder in the order of their names, without foreign files. */
     public void forEachKey(String folder, KeyVisitor visitor) throws StoreException {
-        Listing.forEach(
+        StoreFolderListing.forEach(
                 store,
                 folder,
                 listed -> {
@@ -145,11 +145,12 @@ public record PartitionObjects(ObjectStore store, int partition) {
     }
 
     /** Stores a manifest, reads it back, and returns the pointer to it. */
-    public Uploaded put(TierManifest manifest) throws StoreException {
-        byte[] bytes = Manifests.encode(manifest);
-        store.put(ObjectKey.of(manifest).toString(), Content.of(bytes));
-        Uploaded pointer =
-                Manifests.pointerTo(manifest, Manifests.checksumOf(ByteBuffer.wrap(bytes)));
+    public ManifestPointer put(TierManifest manifest) throws StoreException {
+        byte[] bytes = ManifestFormat.encode(manifest);
+        store.put(ObjectKey.of(manifest).toString(), ObjectContent.of(bytes));
+        ManifestPointer pointer =
+                ManifestFormat.pointerTo(
+                        manifest, ManifestFormat.checksumOf(ByteBuffer.wrap(bytes)));
         var _ = manifest(pointer);
         return pointer;
     }
@@ -165,7 +166,7 @@ public record PartitionObjects(ObjectStore store, int partition) {
      * @param bytes size of the object
      */
     public Optional<TierNode> nodeOf(ObjectKey key, long bytes) throws StoreException {
-        return new LooseObjects(this, Map.of(key, bytes)).read(key);
+        return new OrphanObjectReader(this, Map.of(key, bytes)).read(key);
     }
 
     public TierFooter footer(TierNode object) throws StoreException {
@@ -194,9 +195,9 @@ public record PartitionObjects(ObjectStore store, int partition) {
     }
 
     private ByteBuffer checked(
-            ObjectKey key, Downloads.Download download, Predicate<ByteBuffer> isIntact)
+            ObjectKey key, CheckedDownloads.Download download, Predicate<ByteBuffer> isIntact)
             throws StoreException {
-        return Downloads.checked(() -> describe(key), download, isIntact);
+        return CheckedDownloads.checked(() -> describe(key), download, isIntact);
     }
 
     public ObjectKey keyOf(TierNode node) {

@@ -9,7 +9,7 @@ import io.taffrail.api.internal.v1.TierManifest;
 import io.taffrail.api.internal.v1.TierNode;
 import io.taffrail.model.tier.ObjectName;
 import io.taffrail.model.tier.TierId;
-import io.taffrail.tier.format.Manifests;
+import io.taffrail.tier.format.ManifestFormat;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.StoreException;
 import java.util.ArrayList;
@@ -42,8 +42,8 @@ public final class PartitionSurvey {
             Optional<TierManifest> found,
             TierManifest intact,
             long skippedOffsets,
-            Optional<Loss> loss,
-            Optional<OlderRecords> older) {
+            Optional<TierLoss> loss,
+            Optional<OlderManifestRecords> older) {
         /** Returns whether an offset of this range is in no intact object. */
         public boolean lacksAny(long fromOffset, long endOffset) {
             long next = fromOffset;
@@ -62,7 +62,7 @@ public final class PartitionSurvey {
     /** Sizes of the data objects, in the order in which they were written. */
     private final Map<ObjectKey, Long> sizes = new LinkedHashMap<>();
 
-    private final LooseObjects loose;
+    private final OrphanObjectReader loose;
     private final List<TierNode> nodes = new ArrayList<>();
     private final List<TierEpoch> epochs = new ArrayList<>();
     private final List<String> causes = new ArrayList<>();
@@ -71,7 +71,7 @@ public final class PartitionSurvey {
     private PartitionSurvey(PartitionObjects objects, List<TierId> lineage) {
         this.objects = objects;
         this.lineage = lineage;
-        this.loose = new LooseObjects(objects, sizes);
+        this.loose = new OrphanObjectReader(objects, sizes);
     }
 
     /**
@@ -96,7 +96,7 @@ public final class PartitionSurvey {
             list(ObjectKey.Kind.DATA.folderIn(lineage.get(i), objects.partition()));
         }
         Optional<TierManifest> found = objects.highestManifest(lineage);
-        TierManifest manifest = found.orElse(Manifests.empty(objects.partition()));
+        TierManifest manifest = found.orElse(ManifestFormat.empty(objects.partition()));
         epochs.addAll(manifest.getEpochsList());
         for (TierNode node : manifest.getNodesList()) {
             if (node.getPage()) {
@@ -106,7 +106,7 @@ public final class PartitionSurvey {
             }
         }
         addUnnamed(manifest);
-        Optional<OlderRecords> older = new OlderManifests(objects, sizes, manifest).find();
+        Optional<OlderManifestRecords> older = new OlderManifests(objects, sizes, manifest).find();
         if (causes.isEmpty()) {
             return new Result(found, manifest, bridgedIn(manifest), Optional.empty(), older);
         }
@@ -121,7 +121,7 @@ public final class PartitionSurvey {
     }
 
     private void list(String folder) throws StoreException {
-        Listing.forEach(
+        StoreFolderListing.forEach(
                 objects.store(),
                 folder,
                 listed ->
@@ -258,7 +258,7 @@ public final class PartitionSurvey {
         }
         long end = nodes.get(nodes.size() - 1).getExtent().getEndOffset();
         epochs.removeIf(epoch -> epoch.getStartOffset() >= end);
-        int epoch = LooseObjects.last(epochs);
+        int epoch = OrphanObjectReader.last(epochs);
         return intact.addAllNodes(nodes)
                 .addAllEpochs(epochs)
                 .setLogStartOffset(
@@ -274,7 +274,7 @@ public final class PartitionSurvey {
                 .build();
     }
 
-    private Loss loss(TierManifest manifest, TierManifest intact) {
+    private TierLoss loss(TierManifest manifest, TierManifest intact) {
         long end = intact.getEnd().getOffset();
         List<TierExtent> lost =
                 gaps(
@@ -299,7 +299,7 @@ public final class PartitionSurvey {
                         ? ". No record is left"
                         : ". The intact records reach from offset %d to %d"
                                 .formatted(intact.getLogStartOffset(), end - 1));
-        return new Loss(sizeOf(lost), message.toString());
+        return new TierLoss(sizeOf(lost), message.toString());
     }
 
     /** Returns the offsets in a range that no intact object has. */

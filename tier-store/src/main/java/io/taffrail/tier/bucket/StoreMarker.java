@@ -3,7 +3,7 @@ package io.taffrail.tier.bucket;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.RetryingStore;
 import io.taffrail.tier.store.StoreException;
@@ -22,7 +22,7 @@ public final class StoreMarker {
     /** Lists first, because SeaweedFS reports a PUT to a missing bucket as a missing permission. */
     public static void create(ObjectStore store, UUID storeId) throws StoreException {
         if (!isListed(store, storeId)) {
-            store.put(FOLDER + storeId, Content.of(content(storeId)));
+            store.put(FOLDER + storeId, ObjectContent.of(content(storeId)));
         }
     }
 
@@ -65,7 +65,7 @@ public final class StoreMarker {
             throw otherStore(store, storeId);
         }
         String key = FOLDER + storeId + "." + brokerId + ".probe";
-        store.put(key, Content.of(content(storeId)));
+        store.put(key, ObjectContent.of(content(storeId)));
         require(store, storeId);
         store.delete(key);
     }

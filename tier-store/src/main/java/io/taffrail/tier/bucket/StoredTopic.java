@@ -3,7 +3,7 @@ package io.taffrail.tier.bucket;
 
 import io.taffrail.api.internal.v1.TierManifest;
 import io.taffrail.model.tier.TopicTier;
-import io.taffrail.tier.format.Manifests;
+import io.taffrail.tier.format.ManifestFormat;
 import java.util.Collections;
 import java.util.List;
 import java.util.Optional;
@@ -44,8 +44,8 @@ public record StoredTopic(
             OptionalLong expiryTimeMs,
             Optional<String> failure,
             long skippedOffsets,
-            Optional<Loss> loss,
-            Optional<OlderRecords> older) {
+            Optional<TierLoss> loss,
+            Optional<OlderManifestRecords> older) {
 
         static Partition unreadable(int partition, String failure) {
             return new Partition(
@@ -67,7 +67,7 @@ public record StoredTopic(
                     manifest.getPartition(),
                     manifest.getLogStartOffset(),
                     manifest.getEnd().getOffset(),
-                    Manifests.bytesOf(manifest),
+                    ManifestFormat.bytesOf(manifest),
                     survey.found().stream().mapToLong(TierManifest::getWriteTimeMs).findFirst(),
                     manifest.getNodesList().stream()
                             .mapToLong(node -> node.getExtent().getMaxAppendTimeMs())
@@ -94,12 +94,12 @@ public record StoredTopic(
     }
 
     /** Returns the records that only older manifests have, in the order of the partitions. */
-    public List<OlderRecords> olderRecords() {
+    public List<OlderManifestRecords> olderRecords() {
         return partitions.stream().flatMap(each -> each.older.stream()).toList();
     }
 
     /** Returns the same without those that a running leader may be deleting right now. */
-    public List<OlderRecords> lastingOlderRecords(long nowMs) {
+    public List<OlderManifestRecords> lastingOlderRecords(long nowMs) {
         return olderRecords().stream().filter(each -> !each.mayBeExpiring(nowMs)).toList();
     }
 

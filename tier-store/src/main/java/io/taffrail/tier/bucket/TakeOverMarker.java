@@ -19,8 +19,8 @@ public final class TakeOverMarker {
         return tierId + "/taken-over/";
     }
 
-    public static MarkerFolder of(ObjectStore store, TierId tierId) {
-        return new MarkerFolder(store, folderIn(tierId));
+    public static SuccessorMarkerFolder of(ObjectStore store, TierId tierId) {
+        return new SuccessorMarkerFolder(store, folderIn(tierId));
     }
 
     /**

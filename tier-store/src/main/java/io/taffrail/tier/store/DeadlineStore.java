@@ -5,14 +5,14 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /** Store whose calls fail if those of another one hang. Thread-safe. */
-record DeadlineStore(ObjectStore store, RequestThreads threads) implements ObjectStore {
-    private <T> T call(String verb, String key, RequestThreads.Request<T> request)
+record DeadlineStore(ObjectStore store, StoreRequestThreads threads) implements ObjectStore {
+    private <T> T call(String verb, String key, StoreRequestThreads.Request<T> request)
             throws StoreException {
         return threads.call(verb + " " + location() + "/" + key, request);
     }
 
     @Override
-    public void put(String key, Content content) throws StoreException {
+    public void put(String key, ObjectContent content) throws StoreException {
         call(
                 "write",
                 key,

@@ -92,7 +92,7 @@ public final class DirectoryStore implements ObjectStore {
     }
 
     @Override
-    public void put(String key, Content content) throws StoreException {
+    public void put(String key, ObjectContent content) throws StoreException {
         Path target = fileOf(key);
         Path unfinished =
                 root.resolve(UNFINISHED).resolve(clock.wallMs() + "-" + UUID.randomUUID());
@@ -103,7 +103,7 @@ public final class DirectoryStore implements ObjectStore {
             rename(unfinished, target);
             // Sync all folders, because another process may have created one and not synced it yet.
             for (Path path = target; !path.equals(root); path = path.getParent()) {
-                RequestThreads.noteProgress();
+                StoreRequestThreads.noteProgress();
                 files.syncDirectory(path.getParent());
             }
         } catch (IOException e) {
@@ -155,7 +155,7 @@ public final class DirectoryStore implements ObjectStore {
         }
         nextCleaningNanos = clock.nanoTime() + STALE_AGE.toNanos();
         for (Path file : entries(root.resolve(UNFINISHED))) {
-            RequestThreads.noteProgress();
+            StoreRequestThreads.noteProgress();
             Matcher name = UNFINISHED_NAME.matcher(file.getFileName().toString());
             if (name.matches()
                     && clock.wallMs() - Long.parseLong(name.group(1)) >= STALE_AGE.toMillis()) {
@@ -172,16 +172,16 @@ public final class DirectoryStore implements ObjectStore {
         }
     }
 
-    private void write(Path unfinished, Content content, Path target) throws IOException {
-        MessageDigest digest = Content.newDigest();
+    private void write(Path unfinished, ObjectContent content, Path target) throws IOException {
+        MessageDigest digest = ObjectContent.newDigest();
         byte[] step = new byte[(int) Math.min(STEP_BYTES, content.bytes())];
-        try (InputStream source = new ContentStream(content, target.toString());
+        try (InputStream source = new ObjectContentStream(content, target.toString());
                 LogFile file = files.open(unfinished, OpenMode.CREATE)) {
             for (long position = 0; position < content.bytes(); ) {
                 if (content.bytes() > SMALL_BYTES) {
                     requireRoom(content.bytes() - position);
                 }
-                RequestThreads.noteProgress();
+                StoreRequestThreads.noteProgress();
                 int bytes = source.read(step);
                 digest.update(step, 0, bytes);
                 file.write(position, ByteBuffer.wrap(step, 0, bytes));
@@ -191,9 +191,10 @@ public final class DirectoryStore implements ObjectStore {
                 throw new StoreException(
                         Kind.DAMAGED, "the content for " + target + " does not match its MD5");
             }
-            RequestThreads.allow(Duration.ofSeconds(content.bytes() / MIN_FORCED_BYTES_PER_SECOND));
+            StoreRequestThreads.allow(
+                    Duration.ofSeconds(content.bytes() / MIN_FORCED_BYTES_PER_SECOND));
             file.force();
-            RequestThreads.noteProgress();
+            StoreRequestThreads.noteProgress();
         }
     }
 
@@ -276,7 +277,7 @@ public final class DirectoryStore implements ObjectStore {
             throws IOException {
         ByteBuffer result = ByteBuffer.allocate(bytes);
         for (int done = 0; done < bytes; ) {
-            RequestThreads.noteProgress();
+            StoreRequestThreads.noteProgress();
             int step = Math.min(STEP_BYTES, bytes - done);
             int found = file.read(position + done, result.slice(done, step));
             if (found < step) {
@@ -310,7 +311,7 @@ public final class DirectoryStore implements ObjectStore {
             if (page.size() == limit) {
                 return;
             }
-            RequestThreads.noteProgress();
+            StoreRequestThreads.noteProgress();
             boolean isAfter = child.compareTo(afterKey) > 0;
             if (child.endsWith("/")) {
                 if (isAfter || afterKey.startsWith(child)) {
@@ -330,7 +331,7 @@ public final class DirectoryStore implements ObjectStore {
     private List<String> children(String folder) throws IOException {
         List<String> children = new ArrayList<>();
         for (Path entry : entries(root.resolve(folder))) {
-            RequestThreads.noteProgress();
+            StoreRequestThreads.noteProgress();
             String name = entry.getFileName().toString();
             if (ObjectKeys.isKey(name)) {
                 children.add(folder + name + (files.isDirectory(entry) ? "/" : ""));

@@ -18,7 +18,7 @@ public interface ObjectStore extends AutoCloseable {
      * Stores an object, which is whole, durable and readable when this returns. After an exception,
      * the object may still appear, even much later, but never in part or with other bytes.
      */
-    void put(String key, Content content) throws StoreException;
+    void put(String key, ObjectContent content) throws StoreException;
 
     /**
      * Returns exactly {@code bytes} bytes from {@code position} on, in a new heap buffer.

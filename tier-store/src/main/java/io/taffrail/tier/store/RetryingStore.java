@@ -91,7 +91,7 @@ public final class RetryingStore implements ObjectStore {
     }
 
     @Override
-    public void put(String key, Content content) throws StoreException {
+    public void put(String key, ObjectContent content) throws StoreException {
         retry(() -> {
             store.put(key, content);
             return null;

@@ -29,7 +29,7 @@ import software.amazon.awssdk.utils.SdkAutoCloseable;
 final class S3Connector implements AutoCloseable {
     private final StoreSettings settings;
     private final Supplier<AwsCredentialsProvider> keySource;
-    private final Proxies proxies;
+    private final HttpProxyChooser proxies;
     private final Duration patience;
     private volatile AwsCredentialsProvider keys;
     private volatile S3Transport transport;
@@ -40,7 +40,7 @@ final class S3Connector implements AutoCloseable {
     S3Connector(
             StoreSettings settings,
             Supplier<AwsCredentialsProvider> keySource,
-            Proxies proxies,
+            HttpProxyChooser proxies,
             Duration patience) {
         this.proxies = proxies;
         this.settings = settings;

@@ -47,7 +47,7 @@ final class S3Http implements AutoCloseable {
     /** Time after which servers and firewalls may have dropped a connection. */
     private static final TimeValue MAX_IDLE = TimeValue.ofSeconds(5);
 
-    private final Proxies proxies;
+    private final HttpProxyChooser proxies;
     private final PoolingHttpClientConnectionManager pool;
     private final CloseableHttpClient client;
 
@@ -56,7 +56,7 @@ final class S3Http implements AutoCloseable {
      *
      * @param patience time that each read may take
      */
-    S3Http(SSLContext tls, Proxies proxies, Timeout patience) {
+    S3Http(SSLContext tls, HttpProxyChooser proxies, Timeout patience) {
         this.proxies = proxies;
         pool =
                 PoolingHttpClientConnectionManagerBuilder.create()
@@ -77,8 +77,8 @@ final class S3Http implements AutoCloseable {
                                         .setConnectTimeout(CONNECT_TIMEOUT)
                                         .setSocketTimeout(patience)
                                         .build())
-                        .setMaxConnTotal(RequestThreads.MAX_THREADS)
-                        .setMaxConnPerRoute(RequestThreads.MAX_THREADS)
+                        .setMaxConnTotal(StoreRequestThreads.MAX_THREADS)
+                        .setMaxConnPerRoute(StoreRequestThreads.MAX_THREADS)
                         .build();
         client =
                 HttpClients.custom()
@@ -151,11 +151,11 @@ final class S3Http implements AutoCloseable {
     /** The way of one request, and how far it got. */
     private static final class Attempt extends HttpClientContext {
         final URI target;
-        final Optional<Proxies.Server> proxy;
+        final Optional<HttpProxyChooser.Server> proxy;
         boolean awaitsProxy;
         boolean mayBeStale;
 
-        Attempt(URI target, Optional<Proxies.Server> proxy) {
+        Attempt(URI target, Optional<HttpProxyChooser.Server> proxy) {
             this.target = target;
             this.proxy = proxy;
             awaitsProxy = proxy.isPresent();
@@ -165,7 +165,7 @@ final class S3Http implements AutoCloseable {
             return "cannot reach %s:%d through %s. Check the proxy, %s_PROXY and NO_PROXY (%s)"
                     .formatted(
                             target.getHost(),
-                            Proxies.portOf(target),
+                            HttpProxyChooser.portOf(target),
                             proxy.orElseThrow(),
                             target.getScheme().toUpperCase(Locale.ROOT),
                             reason);
@@ -218,7 +218,7 @@ final class S3Http implements AutoCloseable {
             attempt.awaitsProxy = opensTunnel;
             if (opensTunnel || attempt.target.getScheme().equals("http")) {
                 attempt.proxy
-                        .flatMap(Proxies.Server::authorization)
+                        .flatMap(HttpProxyChooser.Server::authorization)
                         .ifPresent(value -> request.setHeader("Proxy-Authorization", value));
             }
             try {
@@ -246,7 +246,7 @@ final class S3Http implements AutoCloseable {
             byte[] page =
                     answer.getEntity() == null
                             ? new byte[0]
-                            : ErrorPage.read(answer.getEntity().getContent());
+                            : HttpErrorBody.read(answer.getEntity().getContent());
             throw new StoreException(
                     status == 403 || status == 407
                             ? StoreException.Kind.REFUSED
@@ -255,7 +255,7 @@ final class S3Http implements AutoCloseable {
                             "HTTP "
                                     + status
                                     + " "
-                                    + S3Failures.plain(ErrorPage.reason(answer, page))));
+                                    + S3Failures.plain(HttpErrorBody.reason(answer, page))));
         }
     }
 }

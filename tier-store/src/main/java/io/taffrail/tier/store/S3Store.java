@@ -51,7 +51,7 @@ final class S3Store implements ObjectStore {
     S3Store(
             StoreSettings settings,
             Supplier<AwsCredentialsProvider> keys,
-            Proxies proxies,
+            HttpProxyChooser proxies,
             Duration patience) {
         options = settings.options();
         bucket = settings.bucket();
@@ -64,17 +64,17 @@ final class S3Store implements ObjectStore {
         return new S3Store(
                 settings,
                 () -> S3Keys.find(System.getenv()),
-                new Proxies(System.getenv()),
+                new HttpProxyChooser(System.getenv()),
                 PATIENCE);
     }
 
     static ObjectStore of(StoreSettings settings, AccessKey key) {
         AwsCredentialsProvider keys = () -> AwsBasicCredentials.create(key.id(), key.secret());
-        return new S3Store(settings, () -> keys, new Proxies(System.getenv()), PATIENCE);
+        return new S3Store(settings, () -> keys, new HttpProxyChooser(System.getenv()), PATIENCE);
     }
 
     @Override
-    public void put(String key, Content content) throws StoreException {
+    public void put(String key, ObjectContent content) throws StoreException {
         String name = nameOf(key);
         // A manifest lives for minutes, and most objects of backups for days. The cheaper classes
         // charge for at least 30 days.
@@ -93,7 +93,7 @@ final class S3Store implements ObjectStore {
                         .build();
         RequestBody body =
                 RequestBody.fromContentProvider(
-                        () -> new ContentStream(content, failures.url(key)),
+                        () -> new ObjectContentStream(content, failures.url(key)),
                         content.bytes(),
                         "application/octet-stream");
         try {

@@ -53,7 +53,7 @@ final class S3Transport implements SdkHttpClient {
      *
      * @param patience time that a request may make no progress, or lose against the minimum rate
      */
-    S3Transport(SSLContext tls, Proxies proxies, Duration patience) {
+    S3Transport(SSLContext tls, HttpProxyChooser proxies, Duration patience) {
         http = new S3Http(tls, proxies, Timeout.of(patience));
         this.patience = patience;
         watchdog =
@@ -100,7 +100,7 @@ final class S3Transport implements SdkHttpClient {
 
         @Override
         public HttpExecuteResponse call() throws IOException {
-            RequestThreads.noteProgress();
+            StoreRequestThreads.noteProgress();
             long periodNanos = patience.toNanos() / 10;
             Future<?> watch =
                     watchdog.scheduleWithFixedDelay(
@@ -167,10 +167,10 @@ final class S3Transport implements SdkHttpClient {
                             ? InputStream.nullInputStream()
                             : new Body(answer.getEntity(), maxBytes());
             if (answer.getCode() >= 300) {
-                byte[] error = ErrorPage.read(body);
+                byte[] error = HttpErrorBody.read(body);
                 body.close();
                 // The SDK keeps only the errors of S3, not those of a proxy.
-                head.statusText(ErrorPage.reason(answer, error));
+                head.statusText(HttpErrorBody.reason(answer, error));
                 body = new ByteArrayInputStream(error);
             }
             return HttpExecuteResponse.builder()
@@ -187,7 +187,7 @@ final class S3Transport implements SdkHttpClient {
 
         private void advance(int bytes) throws IOException {
             requireInTime();
-            RequestThreads.noteProgress();
+            StoreRequestThreads.noteProgress();
             long earnedNanos = TimeUnit.SECONDS.toNanos(bytes) / MIN_BYTES_PER_SECOND;
             long now = System.nanoTime();
             deadlineNanos = now + Math.min(patience.toNanos(), deadlineNanos - now + earnedNanos);

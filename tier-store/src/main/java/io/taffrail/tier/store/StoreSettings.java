@@ -159,16 +159,16 @@ public record StoreSettings(
 
     /** Returns whether the location is a directory that exists. Fails if its mount hangs. */
     public boolean isExistingDirectory() throws StoreException {
-        try (RequestThreads threads = threads()) {
+        try (StoreRequestThreads threads = threads()) {
             return threads.call("find " + location, () -> Files.isDirectory(Path.of(location)));
         }
     }
 
-    private RequestThreads threads() {
+    private StoreRequestThreads threads() {
         return isBucket()
-                ? new RequestThreads(
+                ? new StoreRequestThreads(
                         BUCKET_PATIENCE, "Check DNS, and the source of the keys, such as STS")
-                : new RequestThreads(DIRECTORY_PATIENCE, "Check the mount and its server");
+                : new StoreRequestThreads(DIRECTORY_PATIENCE, "Check the mount and its server");
     }
 
     boolean hasBucketInPath() {

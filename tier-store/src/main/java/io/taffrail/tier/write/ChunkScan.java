@@ -11,7 +11,7 @@ import io.taffrail.logstore.transaction.AbortedRanges;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.batch.EntryCheck;
 import io.taffrail.model.batch.RecordBatchLayout;
-import io.taffrail.tier.format.Extents;
+import io.taffrail.tier.format.TierExtents;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
@@ -74,8 +74,8 @@ final class ChunkScan {
                         .setFirstOffset(fromOffset)
                         .setEndOffset(endOffset)
                         .setBytes(entries.limit())
-                        .setMaxTimestampMs(Extents.NO_TIME)
-                        .setMaxCommittedTimestampMs(Extents.NO_TIME);
+                        .setMaxTimestampMs(TierExtents.NO_TIME)
+                        .setMaxCommittedTimestampMs(TierExtents.NO_TIME);
         BitSet abortedEntries = new BitSet();
         for (int at = 0, index = 0;
                 at < entries.limit();
@@ -86,7 +86,7 @@ final class ChunkScan {
         }
         return TierChunk.newBuilder()
                 .setExtent(extent)
-                .setSection(Extents.sectionOf(position, entries))
+                .setSection(TierExtents.sectionOf(position, entries))
                 .setAborted(ByteString.copyFrom(abortedEntries.toByteArray()))
                 .build();
     }

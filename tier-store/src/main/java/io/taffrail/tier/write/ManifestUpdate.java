@@ -10,13 +10,13 @@ import io.taffrail.api.internal.v1.TierManifest;
 import io.taffrail.api.internal.v1.TierNode;
 import io.taffrail.api.internal.v1.TierPage;
 import io.taffrail.api.internal.v1.TierTopic;
+import io.taffrail.model.tier.ManifestPointer;
 import io.taffrail.model.tier.ObjectName;
-import io.taffrail.model.tier.Uploaded;
 import io.taffrail.tier.bucket.PartitionObjects;
-import io.taffrail.tier.format.Extents;
-import io.taffrail.tier.format.Manifests;
+import io.taffrail.tier.format.ManifestFormat;
 import io.taffrail.tier.format.ObjectKey;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.format.TierExtents;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.StoreException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -42,7 +42,7 @@ public final class ManifestUpdate {
      */
     public record Written(
             TierManifest manifest,
-            Uploaded pointer,
+            ManifestPointer pointer,
             List<ObjectKey> obsolete,
             boolean needsSweep) {}
 
@@ -95,7 +95,7 @@ public final class ManifestUpdate {
 
     private void dropBelow(long offset) {
         List<TierNode> expired =
-                nodes.subList(0, Extents.indexOf(nodes, TierNode::getExtent, offset));
+                nodes.subList(0, TierExtents.indexOf(nodes, TierNode::getExtent, offset));
         for (TierNode node : expired) {
             obsolete.add(objects.keyOf(node));
             needsSweep |= node.getPage();
@@ -157,14 +157,15 @@ public final class ManifestUpdate {
                 TierNode.newBuilder()
                         .setPage(true)
                         .setName(TierTranslator.toProto(names.get()))
-                        .setExtent(Extents.join(last.stream().map(TierNode::getExtent).toList()))
-                        .setIndex(Extents.sectionOf(0, ByteBuffer.wrap(bytes)))
+                        .setExtent(
+                                TierExtents.join(last.stream().map(TierNode::getExtent).toList()))
+                        .setIndex(TierExtents.sectionOf(0, ByteBuffer.wrap(bytes)))
                         .build();
         puts.add(
                 new ResumablePut(
                         objects.store(),
                         objects.keyOf(page),
-                        Content.of(bytes),
+                        ObjectContent.of(bytes),
                         () -> objects.page(page)));
         last.clear();
         nodes.add(page);
@@ -197,14 +198,15 @@ public final class ManifestUpdate {
                         .clearNodes()
                         .addAllNodes(nodes)
                         .build();
-        byte[] bytes = Manifests.encode(manifest);
-        Uploaded pointer =
-                Manifests.pointerTo(manifest, Manifests.checksumOf(ByteBuffer.wrap(bytes)));
+        byte[] bytes = ManifestFormat.encode(manifest);
+        ManifestPointer pointer =
+                ManifestFormat.pointerTo(
+                        manifest, ManifestFormat.checksumOf(ByteBuffer.wrap(bytes)));
         puts.add(
                 new ResumablePut(
                         objects.store(),
                         ObjectKey.of(manifest),
-                        Content.of(bytes),
+                        ObjectContent.of(bytes),
                         () -> objects.manifest(pointer)));
         return new Written(manifest, pointer, List.copyOf(obsolete), needsSweep);
     }

@@ -15,8 +15,8 @@ import io.taffrail.logstore.transaction.AbortedRanges;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.tier.ObjectName;
 import io.taffrail.tier.bucket.PartitionObjects;
-import io.taffrail.tier.format.Extents;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.format.TierExtents;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.StoreException;
 import java.io.IOException;
 import java.io.InputStream;
@@ -87,10 +87,11 @@ public final class ObjectUpload {
             PartitionObjects objects,
             ObjectName name)
             throws IOException {
-        MessageDigest digest = Content.newDigest();
+        MessageDigest digest = ObjectContent.newDigest();
         ChunkScan scan = new ChunkScan(log, new ChunkReader(log, isUrgent), plan.aborted, digest);
         scan.run(plan.fromOffset, plan.endOffset, maxBytes);
-        TierExtent extent = Extents.join(scan.chunks().stream().map(TierChunk::getExtent).toList());
+        TierExtent extent =
+                TierExtents.join(scan.chunks().stream().map(TierChunk::getExtent).toList());
         long endOffset = extent.getEndOffset();
         // A log begins again only at the end of a manifest (S8), which is the end of a plan.
         LogExport.Producers producers =
@@ -107,7 +108,7 @@ public final class ObjectUpload {
                                 last,
                                 scan.chunks().get(last).toBuilder()
                                         .setContinued(endOffset < plan.endOffset))
-                        .setProducers(Extents.sectionOf(scan.bytes(), snapshot))
+                        .setProducers(TierExtents.sectionOf(scan.bytes(), snapshot))
                         .build()
                         .toByteArray();
         TierNode node =
@@ -115,7 +116,7 @@ public final class ObjectUpload {
                         .setName(TierTranslator.toProto(name))
                         .setExtent(extent)
                         .setIndex(
-                                Extents.sectionOf(
+                                TierExtents.sectionOf(
                                         scan.bytes() + snapshot.remaining(),
                                         ByteBuffer.wrap(footer)))
                         .build();
@@ -157,7 +158,7 @@ public final class ObjectUpload {
         return hasLostEntries;
     }
 
-    private final class Body implements Content {
+    private final class Body implements ObjectContent {
         private final Trailer trailer;
 
         Body(Trailer trailer) {
@@ -219,7 +220,7 @@ public final class ObjectUpload {
                             chunk.getExtent().getFirstOffset(),
                             chunk.getExtent().getEndOffset(),
                             chunk.getSection().getBytes());
-            if (!Extents.sectionOf(chunk.getSection().getPosition(), entries)
+            if (!TierExtents.sectionOf(chunk.getSection().getPosition(), entries)
                     .equals(chunk.getSection())) {
                 throw new IOException(
                         "the log of " + log.partition() + " has changed during its upload");

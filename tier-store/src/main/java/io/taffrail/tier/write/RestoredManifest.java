@@ -8,14 +8,14 @@ import io.taffrail.api.internal.v1.TierFooter;
 import io.taffrail.api.internal.v1.TierManifest;
 import io.taffrail.api.internal.v1.TierNode;
 import io.taffrail.api.internal.v1.TierTopic;
-import io.taffrail.model.tier.Backups;
+import io.taffrail.model.tier.BackupMetadata;
+import io.taffrail.model.tier.ManifestPointer;
 import io.taffrail.model.tier.ObjectName;
 import io.taffrail.model.tier.TierState;
-import io.taffrail.model.tier.Uploaded;
 import io.taffrail.tier.bucket.PartitionObjects;
 import io.taffrail.tier.bucket.PartitionSurvey;
-import io.taffrail.tier.format.Extents;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.format.TierExtents;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.StoreException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -29,7 +29,7 @@ import java.util.Optional;
  */
 public final class RestoredManifest {
     /** Distance to the former leader epochs. That cluster may have used more than it uploaded. */
-    public static final int EPOCH_MARGIN = Backups.EPOCH_MARGIN;
+    public static final int EPOCH_MARGIN = BackupMetadata.EPOCH_MARGIN;
 
     private RestoredManifest() {}
 
@@ -57,7 +57,7 @@ public final class RestoredManifest {
                 source.loss().isPresent() || source.older().isPresent()
                         ? Math.max(endOffset, former.getLogStartOffset() + 1)
                         : former.getSweepFormerFromOffset();
-        Uploaded pointer =
+        ManifestPointer pointer =
                 objects.put(
                         former.toBuilder()
                                 .setName(TierTranslator.toProto(name))
@@ -100,8 +100,8 @@ public final class RestoredManifest {
                 TierExtent.newBuilder()
                         .setFirstOffset(before.getEndOffset())
                         .setEndOffset(endOffset)
-                        .setMaxTimestampMs(Extents.NO_TIME)
-                        .setMaxCommittedTimestampMs(Extents.NO_TIME)
+                        .setMaxTimestampMs(TierExtents.NO_TIME)
+                        .setMaxCommittedTimestampMs(TierExtents.NO_TIME)
                         .setFirstAppendTimeMs(before.getMaxAppendTimeMs())
                         .setMaxAppendTimeMs(before.getMaxAppendTimeMs())
                         .build();
@@ -114,9 +114,9 @@ public final class RestoredManifest {
                 TierNode.newBuilder()
                         .setName(TierTranslator.toProto(name))
                         .setExtent(extent)
-                        .setIndex(Extents.sectionOf(0, ByteBuffer.wrap(footer)))
+                        .setIndex(TierExtents.sectionOf(0, ByteBuffer.wrap(footer)))
                         .build();
-        objects.store().put(objects.keyOf(node).toString(), Content.of(footer));
+        objects.store().put(objects.keyOf(node).toString(), ObjectContent.of(footer));
         var _ = objects.footer(node);
         return node;
     }

@@ -2,7 +2,7 @@
 package io.taffrail.tier.write;
 
 import io.taffrail.tier.format.ObjectKey;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 
@@ -24,7 +24,7 @@ final class ResumablePut {
 
     private final ObjectStore store;
     private final ObjectKey key;
-    private final Content content;
+    private final ObjectContent content;
     private final ReadBack readBack;
     private boolean mayBeDurable;
     private boolean isChecked;
@@ -33,7 +33,7 @@ final class ResumablePut {
     /**
      * @param content always the same bytes, so that a late PUT does no harm (S2)
      */
-    ResumablePut(ObjectStore store, ObjectKey key, Content content, ReadBack readBack) {
+    ResumablePut(ObjectStore store, ObjectKey key, ObjectContent content, ReadBack readBack) {
         this.store = store;
         this.key = key;
         this.content = content;

@@ -3,9 +3,9 @@ package io.taffrail.tier.write;
 
 import io.taffrail.model.tier.TierId;
 import io.taffrail.tier.bucket.PartitionObjects;
-import io.taffrail.tier.format.Manifests;
+import io.taffrail.tier.format.ManifestFormat;
 import io.taffrail.tier.format.ObjectKey;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.RetryingStore;
 import io.taffrail.tier.store.StoreException;
@@ -16,7 +16,7 @@ import java.util.stream.Stream;
 
 /**
  * Deletion of a retired tier, which stops for good when somebody puts objects back (S7). Its {@link
- * DeletionRecord} is in the store, so that any broker can continue. For one thread at a time.
+ * TierDeletionProgress} is in the store, so that any broker can continue. For one thread at a time.
  * Blocks.
  */
 public final class TierDeletion {
@@ -38,7 +38,7 @@ public final class TierDeletion {
     /**
      * Progress that the store has refused. A full store must not stop the deletion that frees it.
      */
-    private Optional<DeletionRecord> unsaved = Optional.empty();
+    private Optional<TierDeletionProgress> unsaved = Optional.empty();
 
     private Optional<String> saveFailure = Optional.empty();
     private boolean hasBegun;
@@ -69,12 +69,12 @@ public final class TierDeletion {
 
     /** Returns the state without changing anything, or empty if the deletion has not begun. */
     public Optional<State> look() throws StoreException {
-        Optional<DeletionRecord> progress = load();
+        Optional<TierDeletionProgress> progress = load();
         if (progress.isEmpty() && hasBegun) {
             return Optional.of(State.KEPT);
         }
         if (progress.isEmpty() || progress.get().state() != State.EMPTIED) {
-            return progress.map(DeletionRecord::state);
+            return progress.map(TierDeletionProgress::state);
         }
         return Optional.of(stateOf(progress.get(), manifests(), list(tierId + "/")));
     }
@@ -85,12 +85,12 @@ public final class TierDeletion {
      */
     public State step() throws StoreException {
         unsaved.ifPresent(this::save);
-        Optional<DeletionRecord> known = unsaved.isPresent() ? unsaved : load();
+        Optional<TierDeletionProgress> known = unsaved.isPresent() ? unsaved : load();
         if (known.isEmpty()) {
             return begin();
         }
         hasBegun = true;
-        DeletionRecord progress = known.get();
+        TierDeletionProgress progress = known.get();
         List<String> manifests = manifests();
         List<String> all = list(tierId + "/");
         State state = stateOf(progress, manifests, all);
@@ -113,11 +113,11 @@ public final class TierDeletion {
             state = State.EMPTIED;
         }
         hasBegun = true;
-        save(DeletionRecord.of(state));
+        save(TierDeletionProgress.of(state));
         return state;
     }
 
-    private State stateOf(DeletionRecord progress, List<String> manifests, List<String> all)
+    private State stateOf(TierDeletionProgress progress, List<String> manifests, List<String> all)
             throws StoreException {
         if (all.isEmpty()) {
             return State.EMPTIED;
@@ -149,7 +149,7 @@ public final class TierDeletion {
         return false;
     }
 
-    private void delete(DeletionRecord progress, List<String> keys) throws StoreException {
+    private void delete(TierDeletionProgress progress, List<String> keys) throws StoreException {
         int deleted = 0;
         try {
             for (; deleted < keys.size(); deleted++) {
@@ -181,23 +181,23 @@ public final class TierDeletion {
         return store.list(prefix, "").stream().map(ObjectStore.Listed::key).toList();
     }
 
-    private Optional<DeletionRecord> load() throws StoreException {
+    private Optional<TierDeletionProgress> load() throws StoreException {
         if (!list(folder).contains(key)) {
             return Optional.empty();
         }
-        ByteBuffer bytes = store.getWhole(key, Manifests.MAX_BYTES);
-        Optional<DeletionRecord> progress = DeletionRecord.decode(bytes);
-        if (progress.isEmpty() && !bytes.equals(store.getWhole(key, Manifests.MAX_BYTES))) {
+        ByteBuffer bytes = store.getWhole(key, ManifestFormat.MAX_BYTES);
+        Optional<TierDeletionProgress> progress = TierDeletionProgress.decode(bytes);
+        if (progress.isEmpty() && !bytes.equals(store.getWhole(key, ManifestFormat.MAX_BYTES))) {
             throw new StoreException(
                     StoreException.Kind.UNAVAILABLE,
                     "the object %s in %s arrived damaged".formatted(key, store.location()));
         }
-        return Optional.of(progress.orElse(DeletionRecord.of(State.KEPT))); // in doubt, keep
+        return Optional.of(progress.orElse(TierDeletionProgress.of(State.KEPT))); // in doubt, keep
     }
 
-    private void save(DeletionRecord progress) {
+    private void save(TierDeletionProgress progress) {
         try {
-            RetryingStore.withoutPauses(store).put(key, Content.of(progress.encode()));
+            RetryingStore.withoutPauses(store).put(key, ObjectContent.of(progress.encode()));
             saveFailure = Optional.empty();
             unsaved = Optional.empty();
         } catch (StoreException e) {

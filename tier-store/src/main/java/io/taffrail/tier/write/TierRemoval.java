@@ -4,9 +4,9 @@ package io.taffrail.tier.write;
 import io.taffrail.model.tier.FormerTier;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TopicTier;
-import io.taffrail.tier.bucket.Bucket;
-import io.taffrail.tier.bucket.Listing;
+import io.taffrail.tier.bucket.StoreFolderListing;
 import io.taffrail.tier.bucket.TakeOverMarker;
+import io.taffrail.tier.bucket.TierCatalog;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
@@ -33,16 +33,16 @@ public record TierRemoval(
         long bytes) {
 
     /** Finds what a removal would delete. */
-    public static TierRemoval plan(ObjectStore store, Bucket.Contents contents, TierId tierId)
+    public static TierRemoval plan(ObjectStore store, TierCatalog.Contents contents, TierId tierId)
             throws StoreException {
         LongSummaryStatistics sizes = new LongSummaryStatistics();
-        Listing.forEach(store, tierId + "/", listed -> sizes.accept(listed.bytes()));
+        StoreFolderListing.forEach(store, tierId + "/", listed -> sizes.accept(listed.bytes()));
         boolean hasData = !store.list(ObjectKey.Kind.DATA.folderIn(tierId), "").isEmpty();
         List<TierId> claimed = claimedBy(store, tierId);
         boolean ownsOthers =
                 !claimed.isEmpty()
                         || contents.readable().stream()
-                                .map(Bucket.Folder::tier)
+                                .map(TierCatalog.Folder::tier)
                                 .anyMatch(tier ->
                                         tier.tierId().equals(tierId) && tier.owned().size() > 1);
         return new TierRemoval(
@@ -55,11 +55,11 @@ public record TierRemoval(
     }
 
     private static List<TierId> dependentsOf(
-            ObjectStore store, Bucket.Contents contents, TierId tierId) throws StoreException {
+            ObjectStore store, TierCatalog.Contents contents, TierId tierId) throws StoreException {
         return Stream.concat(
                         TakeOverMarker.successorsOf(store, tierId).stream(),
                         contents.readable().stream()
-                                .map(Bucket.Folder::tier)
+                                .map(TierCatalog.Folder::tier)
                                 .filter(tier ->
                                         tier.former().stream()
                                                 .map(FormerTier::tierId)

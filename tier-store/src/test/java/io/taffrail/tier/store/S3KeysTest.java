@@ -88,7 +88,7 @@ final class S3KeysTest {
                     new S3Store(
                             settings,
                             () -> S3Keys.find(Map.of()),
-                            new Proxies(Map.of()),
+                            new HttpProxyChooser(Map.of()),
                             Duration.ofSeconds(30))) {
                 assertThatThrownBy(() -> store.delete("a"))
                         .hasMessageContainingAll("role/logs gave no keys", "the audience is wrong");

@@ -117,7 +117,7 @@ final class S3StoreTest {
                 new StoreSettings(
                         "s3://logs/prod", Optional.of(endpoint), Optional.of("north"), caFile),
                 () -> keys,
-                new Proxies(Map.of()),
+                new HttpProxyChooser(Map.of()),
                 patience);
     }
 
@@ -190,8 +190,8 @@ final class S3StoreTest {
     }
 
     /** Returns content that is not in memory. Its MD5 is wrong. */
-    private Content large(long bytes) {
-        return new Content() {
+    private ObjectContent large(long bytes) {
+        return new ObjectContent() {
             @Override
             public long bytes() {
                 return bytes;
@@ -351,7 +351,7 @@ final class S3StoreTest {
     @Test
     void streamsAPutInOnePass() throws StoreException {
         script = exchange -> send(ofObject(exchange), 200, "");
-        store.put("warm-up", Content.of(new byte[1]));
+        store.put("warm-up", ObjectContent.of(new byte[1]));
         var meter = (com.sun.management.ThreadMXBean) ManagementFactory.getThreadMXBean();
         long before = meter.getCurrentThreadAllocatedBytes();
 
@@ -433,7 +433,7 @@ final class S3StoreTest {
                 new StoreSettings(
                         "s3://logs", Optional.of(URI.create(endpoint)), Optional.of("north"), ca),
                 () -> KEYS,
-                new Proxies(Map.of("HTTPS_PROXY", "http://u:p@" + proxy.address())),
+                new HttpProxyChooser(Map.of("HTTPS_PROXY", "http://u:p@" + proxy.address())),
                 PATIENT);
     }
 

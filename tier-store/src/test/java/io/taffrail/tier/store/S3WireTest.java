@@ -39,7 +39,7 @@ final class S3WireTest {
                                 Optional.empty(),
                                 options),
                         () -> () -> AwsBasicCredentials.create("id", "secret"),
-                        new Proxies(variables),
+                        new HttpProxyChooser(variables),
                         Duration.ofSeconds(30));
     }
 
@@ -67,7 +67,7 @@ final class S3WireTest {
                                 + reason
                                 + "</Message></Error>"));
 
-        assertThatThrownBy(() -> store.put("a", Content.of(new byte[1 << 20])))
+        assertThatThrownBy(() -> store.put("a", ObjectContent.of(new byte[1 << 20])))
                 .hasMessageContainingAll(reason, "Allow kms:GenerateDataKey and kms:Decrypt");
         assertThat(server.heads()).singleElement().asString().contains("Expect: 100-continue");
     }
@@ -76,7 +76,7 @@ final class S3WireTest {
     void aRefusalDuringTheBodyKeepsItsReason() throws IOException {
         open(WireServer.breakingOff("HTTP/1.1 413 Large\r\nContent-Length: 5\r\n\r\nquota"));
 
-        assertThatThrownBy(() -> store.put("a", Content.of(new byte[16 << 20])))
+        assertThatThrownBy(() -> store.put("a", ObjectContent.of(new byte[16 << 20])))
                 .hasMessageContaining("HTTP 413 Large: quota");
     }
 
@@ -90,7 +90,7 @@ final class S3WireTest {
         logger.addAppender(log);
         logger.setLevel(Level.TRACE);
         try {
-            store.put("a", Content.of(store.getWhole("a", 9).array()));
+            store.put("a", ObjectContent.of(store.getWhole("a", 9).array()));
         } finally {
             logger.setLevel(null);
             logger.detachAppender(log);
@@ -136,7 +136,7 @@ final class S3WireTest {
     void unreadBodiesDoNotUseUpThePool() throws IOException {
         open(WireServer.answering("200 OK", "abc"));
 
-        for (int i = 0; i <= RequestThreads.MAX_THREADS; i++) {
+        for (int i = 0; i <= StoreRequestThreads.MAX_THREADS; i++) {
             assertThat(store.get("a", 0, 1).array()).asString(UTF_8).isEqualTo("a");
         }
     }
@@ -145,7 +145,7 @@ final class S3WireTest {
     void aSuccessBeforeTheBodyIsAFailure() throws IOException {
         open(WireServer.answering("200 OK", ""));
 
-        assertThatThrownBy(() -> store.put("a", Content.of(new byte[1 << 20])))
+        assertThatThrownBy(() -> store.put("a", ObjectContent.of(new byte[1 << 20])))
                 .hasMessageContaining("before it has the object");
     }
 
@@ -177,9 +177,9 @@ final class S3WireTest {
                         Optional.of("STANDARD_IA")),
                 Map.of("HTTP_PROXY", server.address()));
 
-        store.put("a.data", Content.of(new byte[1]));
-        store.put("a.manifest", Content.of(new byte[1]));
-        store.put("backups/c/data/a.data", Content.of(new byte[1]));
+        store.put("a.data", ObjectContent.of(new byte[1]));
+        store.put("a.manifest", ObjectContent.of(new byte[1]));
+        store.put("backups/c/data/a.data", ObjectContent.of(new byte[1]));
 
         assertThat(server.heads().get(0))
                 .startsWith("PUT http://logs.localhost:" + server.port() + "/a.data ")

@@ -22,7 +22,10 @@ final class StoreSettingsTest {
         return new StoreSettings(location, Optional.empty(), Optional.empty(), Optional.empty());
     }
 
-    /** An interrupt stands in for the deadline of 20 s, which {@link RequestThreadsTest} covers. */
+    /**
+     * An interrupt stands in for the deadline of 20 s, which {@link StoreRequestThreadsTest}
+     * covers.
+     */
     @Test
     void aCallerCanStopWaitingForADirectoryThatHangs() throws Exception {
         CompletableFuture<Void> hangs = new CompletableFuture<>();

@@ -12,7 +12,7 @@ import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.AccessRule;
 import io.taffrail.model.access.KafkaAcl;
 import io.taffrail.model.access.NamePattern;
-import io.taffrail.model.access.Rights;
+import io.taffrail.model.access.PrincipalRights;
 import io.taffrail.model.access.User;
 import java.util.List;
 import java.util.stream.Stream;
@@ -61,7 +61,8 @@ final class AccessListings {
                 : Stream.empty();
     }
 
-    static DescribeCallerResponse.Builder of(Rights rights, DescribeCallerRequest request) {
+    static DescribeCallerResponse.Builder of(
+            PrincipalRights rights, DescribeCallerRequest request) {
         DescribeCallerResponse.Builder response =
                 DescribeCallerResponse.newBuilder()
                         .setQuota(AccessTranslator.toProto(rights.quota()));

@@ -15,9 +15,9 @@ import io.taffrail.api.v1.DescribeCallerResponse;
 import io.taffrail.broker.admin.requests.CallDeadline;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.security.SecurityConfig;
-import io.taffrail.broker.state.metadata.ActiveController;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.state.metadata.NoMetadata;
+import io.taffrail.broker.state.metadata.ControllerRequests;
+import io.taffrail.broker.state.metadata.NoMetadataError;
 import io.taffrail.broker.transport.connection.InvalidArgument;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -28,9 +28,9 @@ import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.PatternChecks;
 import io.taffrail.model.access.Permission;
 import io.taffrail.model.access.ResourceKind;
+import io.taffrail.model.access.ScramPasswordVerifier;
 import io.taffrail.model.access.User;
 import io.taffrail.model.access.UserChange;
-import io.taffrail.model.access.Verifier;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
 import java.security.SecureRandom;
@@ -51,11 +51,11 @@ public final class AccessMethods {
 
     private final SecureRandom random = new SecureRandom();
     private final ClusterView view;
-    private final ActiveController controller;
+    private final ControllerRequests controller;
     private final Optional<SecurityConfig> security;
 
     public AccessMethods(
-            ClusterView view, ActiveController controller, Optional<SecurityConfig> security) {
+            ClusterView view, ControllerRequests controller, Optional<SecurityConfig> security) {
         this.view = view;
         this.controller = controller;
         this.security = security;
@@ -109,7 +109,7 @@ public final class AccessMethods {
         MetadataImage image = view.image();
         boolean isExact = image.featureLevel() >= FeatureLevel.EXACT_ACLS;
         if (!isExact && !change.addedAcls().stream().allMatch(acl -> isStored(acl, image))) {
-            NoMetadata.refuse(image);
+            NoMetadataError.refuse(image);
             throw StatusTranslator.toException(
                     LogFailure.of(
                                     LogError.FEATURE_LEVEL_TOO_LOW,
@@ -174,20 +174,21 @@ public final class AccessMethods {
      * Gives the verifiers of a password one secret, so that they end together (U3). If the password
      * only gains a mechanism, that is the secret which it has.
      */
-    private List<Verifier> withSecret(List<Verifier> password, Optional<User> present) {
+    private List<ScramPasswordVerifier> withSecret(
+            List<ScramPasswordVerifier> password, Optional<User> present) {
         byte[] fresh = new byte[SECRET_BYTES];
         random.nextBytes(fresh);
         byte[] secret =
                 password.stream()
                         .flatMap(verifier -> present.flatMap(user -> user.find(verifier)).stream())
                         .findFirst()
-                        .map(known -> Verifier.bytes(known.secret()))
+                        .map(known -> ScramPasswordVerifier.bytes(known.secret()))
                         .orElse(fresh);
         return password.stream().map(verifier -> verifier.withSecret(secret)).toList();
     }
 
     public CompletableFuture<DescribeAccessResponse> describe(DescribeAccessRequest request) {
-        NoMetadata.refuse(view.image());
+        NoMetadataError.refuse(view.image());
         return view.catchUp(CATCH_UP)
                 .thenApply(image -> AccessListings.of(image.access(), request));
     }
@@ -208,7 +209,7 @@ public final class AccessMethods {
                                         AccessTranslator.toModel(request.getOperation()),
                                         kind,
                                         request.getResourceName()));
-        NoMetadata.refuse(view.image());
+        NoMetadataError.refuse(view.image());
         return view.catchUp(CATCH_UP).thenApply(image -> decide(image.access(), principal, needed));
     }
 

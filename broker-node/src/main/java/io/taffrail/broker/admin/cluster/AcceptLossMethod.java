@@ -11,9 +11,9 @@ import io.taffrail.broker.admin.health.StorageMethod;
 import io.taffrail.broker.admin.health.StorageReports;
 import io.taffrail.broker.admin.requests.CallDeadline;
 import io.taffrail.broker.admin.requests.TopicNames;
-import io.taffrail.broker.state.metadata.ActiveController;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.state.metadata.NoMetadata;
+import io.taffrail.broker.state.metadata.ControllerRequests;
+import io.taffrail.broker.state.metadata.NoMetadataError;
 import io.taffrail.broker.transport.connection.InvalidArgument;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.TopicImage;
@@ -34,13 +34,13 @@ public final class AcceptLossMethod {
     private static final Duration CATCH_UP = Duration.ofSeconds(2);
 
     private final ClusterView view;
-    private final ActiveController controller;
+    private final ControllerRequests controller;
     private final StorageReports storage;
     private final ScheduledExecutorService executor;
 
     public AcceptLossMethod(
             ClusterView view,
-            ActiveController controller,
+            ControllerRequests controller,
             StorageReports storage,
             ScheduledExecutorService executor) {
         this.view = view;
@@ -68,7 +68,7 @@ public final class AcceptLossMethod {
 
     /** Returns the partitions without a leader last, because they may be refused in each call. */
     private static List<PartitionLoss> select(AcceptLossRequest request, MetadataImage image) {
-        NoMetadata.refuse(image);
+        NoMetadataError.refuse(image);
         BitSet numbers = new BitSet();
         if (!request.getAllTopics()) {
             TopicImage topic =

@@ -17,18 +17,18 @@ import io.taffrail.api.v1.DescribeClusterResponse;
 import io.taffrail.api.v1.DescribeQuorumRequest;
 import io.taffrail.api.v1.DescribeQuorumResponse;
 import io.taffrail.api.v1.TopicDescription;
-import io.taffrail.broker.admin.health.ClusterVerdict;
-import io.taffrail.broker.admin.health.HealthFigures;
+import io.taffrail.broker.admin.health.ClusterHealthVerdict;
+import io.taffrail.broker.admin.health.PartitionHealthCounts;
 import io.taffrail.broker.admin.health.StorageReports;
 import io.taffrail.broker.admin.requests.BrokerDescriptions;
 import io.taffrail.broker.admin.requests.CallDeadline;
 import io.taffrail.broker.admin.requests.NodeFacts;
 import io.taffrail.broker.admin.requests.TopicDescriptions;
 import io.taffrail.broker.records.forward.ForwardedCalls;
-import io.taffrail.broker.records.forward.Forwarding;
-import io.taffrail.broker.state.metadata.ActiveController;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.state.metadata.NoMetadata;
+import io.taffrail.broker.state.metadata.ControllerRequests;
+import io.taffrail.broker.state.metadata.NoMetadataError;
 import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -53,17 +53,17 @@ public final class ClusterQueries {
     private static final Duration BROKER_AT_MOST = Duration.ofSeconds(1);
 
     private final ClusterView view;
-    private final ActiveController controller;
+    private final ControllerRequests controller;
     private final DirectoryDescriptions directories;
-    private final Forwarding forwarding;
+    private final RequestForwarder forwarding;
     private final StorageReports storage;
     private final NodeFacts facts;
 
     public ClusterQueries(
             ClusterView view,
-            ActiveController controller,
+            ControllerRequests controller,
             DirectoryDescriptions directories,
-            Forwarding forwarding,
+            RequestForwarder forwarding,
             StorageReports storage,
             NodeFacts facts) {
         this.view = view;
@@ -77,7 +77,7 @@ public final class ClusterQueries {
     public CompletableFuture<DescribeClusterResponse> cluster(DescribeClusterRequest request) {
         MetadataImage image = view.image();
         if (!request.getIncludeVerdict()) { // a verdict reports it as a problem
-            NoMetadata.refuse(image);
+            NoMetadataError.refuse(image);
         }
         DescribeClusterResponse.Builder response =
                 DescribeClusterResponse.newBuilder()
@@ -86,14 +86,14 @@ public final class ClusterQueries {
                         .addAllControllerIds(facts.controllerIds().get())
                         .setFeatureLevel(image.featureLevel())
                         .setMaxFeatureLevel(image.maxFeatureLevel())
-                        .setHealth(HealthFigures.of(image));
+                        .setHealth(PartitionHealthCounts.of(image));
         if (request.getIncludeDefaults()) {
             response.setDefaultTopic(defaultTopic(image));
         }
         view.activeControllerId().ifPresent(response::setActiveControllerId);
         BackupTranslator.describe(image.tiers().backups()).ifPresent(response::setBackup);
-        Map<Integer, Integer> outOfSync = HealthFigures.outOfSync(image);
-        Map<Integer, Integer> replicas = Removal.replicas(image);
+        Map<Integer, Integer> outOfSync = PartitionHealthCounts.outOfSync(image);
+        Map<Integer, Integer> replicas = NodeRemovalCheck.replicas(image);
         for (BrokerEntry broker : image.brokers()) {
             response.addBrokers(
                     summary(broker, outOfSync, replicas.getOrDefault(broker.brokerId(), 0)));
@@ -117,7 +117,7 @@ public final class ClusterQueries {
                         : CompletableFuture.completedFuture(unknown);
         return quorum.thenCombine(
                         storageReports(image),
-                        (found, reports) -> ClusterVerdict.of(image, cluster, found, reports))
+                        (found, reports) -> ClusterHealthVerdict.of(image, cluster, found, reports))
                 .thenApply(verdict -> cluster.toBuilder().setVerdict(verdict).build());
     }
 
@@ -160,7 +160,7 @@ public final class ClusterQueries {
     private BrokerSummary summary(
             BrokerEntry broker, Map<Integer, Integer> outOfSync, int replicas) {
         String obstacle =
-                Removal.obstacle(
+                NodeRemovalCheck.obstacle(
                         broker, replicas, facts.controllerIds().get().contains(broker.brokerId()));
         return BrokerDescriptions.summary(broker).toBuilder()
                 .setOutOfSyncReplicaCount(outOfSync.getOrDefault(broker.brokerId(), 0))
@@ -197,7 +197,7 @@ public final class ClusterQueries {
 
     public CompletableFuture<DescribeBrokerResponse> broker(DescribeBrokerRequest request) {
         MetadataImage image = view.image();
-        NoMetadata.refuse(image);
+        NoMetadataError.refuse(image);
         BrokerEntry broker =
                 image.broker(request.getBrokerId())
                         .orElseThrow(() -> BrokerDescriptions.notRegistered(request.getBrokerId()));
@@ -233,13 +233,13 @@ public final class ClusterQueries {
     }
 
     private BrokerDescription describe(BrokerEntry broker, MetadataImage image) {
-        BrokerLoad load = BrokerLoad.of(broker.brokerId(), image);
+        BrokerReplicaCounts load = BrokerReplicaCounts.of(broker.brokerId(), image);
         BrokerDescription.Builder description =
                 BrokerDescription.newBuilder()
                         .setSummary(
                                 summary(
                                         broker,
-                                        HealthFigures.outOfSync(image),
+                                        PartitionHealthCounts.outOfSync(image),
                                         load.replicaCount()))
                         .addAllEndpoints(EndpointTranslator.toProtos(broker.endpoints()))
                         .addAllDirectories(directories.of(broker, load))

@@ -9,8 +9,8 @@ import io.taffrail.api.v1.DecommissionBrokerResponse;
 import io.taffrail.broker.admin.requests.CallDeadline;
 import io.taffrail.broker.admin.requests.ChangeResult;
 import io.taffrail.broker.admin.requests.PartitionOutcomes;
-import io.taffrail.broker.state.metadata.ActiveController;
 import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.broker.state.metadata.ControllerRequests;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.time.Duration;
@@ -28,11 +28,11 @@ public final class DecommissionMethod {
     private static final Duration AT_MOST = Duration.ofSeconds(30);
 
     private final ClusterView view;
-    private final ActiveController controller;
+    private final ControllerRequests controller;
     private final ProgressReports progress;
 
     public DecommissionMethod(
-            ClusterView view, ActiveController controller, ProgressReports progress) {
+            ClusterView view, ControllerRequests controller, ProgressReports progress) {
         this.view = view;
         this.controller = controller;
         this.progress = progress;
@@ -57,7 +57,9 @@ public final class DecommissionMethod {
                 partition -> partition.replicaOn(brokerId).ifPresent(here -> held.add(partition)));
         DecommissionBrokerResponse.Builder response =
                 DecommissionBrokerResponse.newBuilder()
-                        .setBroker(BrokerChanges.summary(image, brokerId, ChangeResult.of(answer)))
+                        .setBroker(
+                                BrokerChangeMethods.summary(
+                                        image, brokerId, ChangeResult.of(answer)))
                         .setRemainingReplicaCount(held.size());
         answer.getStuckPartitionsList()
                 .forEach(stuck -> response.addStuckPartitions(PartitionOutcomes.ref(stuck)));
@@ -85,7 +87,7 @@ public final class DecommissionMethod {
             }
             bytes +=
                     partition.removing().contains(brokerId)
-                            ? CopyProgress.of(partition, report.get()).remainingBytes()
+                            ? ReassignmentCopyProgress.of(partition, report.get()).remainingBytes()
                             : report.get().getLogBytes(); // its reassignment has not started
         }
         return OptionalLong.of(bytes);

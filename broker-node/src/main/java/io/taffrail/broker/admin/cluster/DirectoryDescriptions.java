@@ -28,7 +28,7 @@ public final class DirectoryDescriptions {
     }
 
     /** Returns the broker's directories, ordered by id. */
-    List<DirectoryDescription> of(BrokerEntry broker, BrokerLoad load) {
+    List<DirectoryDescription> of(BrokerEntry broker, BrokerReplicaCounts load) {
         Map<DirectoryId, DirectoryReport.Directory> figures =
                 broker.brokerId() == nodeId ? reported() : Map.of();
         return broker.directories().stream()
@@ -50,7 +50,9 @@ public final class DirectoryDescriptions {
     }
 
     private static DirectoryDescription describe(
-            BrokerEntry.Directory registered, DirectoryReport.Directory figures, BrokerLoad load) {
+            BrokerEntry.Directory registered,
+            DirectoryReport.Directory figures,
+            BrokerReplicaCounts load) {
         DirectoryDescription.Builder description =
                 DirectoryDescription.newBuilder()
                         .setDirectoryId(registered.id().toString())

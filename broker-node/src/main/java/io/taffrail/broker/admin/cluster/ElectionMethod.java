@@ -11,7 +11,7 @@ import io.taffrail.api.v1.ElectionType;
 import io.taffrail.broker.admin.requests.CallDeadline;
 import io.taffrail.broker.admin.requests.PartitionOutcomes;
 import io.taffrail.broker.admin.requests.TopicNames;
-import io.taffrail.broker.state.metadata.ActiveController;
+import io.taffrail.broker.state.metadata.ControllerRequests;
 import io.taffrail.broker.transport.connection.InvalidArgument;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.time.Duration;
@@ -22,9 +22,9 @@ public final class ElectionMethod {
     private static final Duration AT_MOST = Duration.ofSeconds(30);
     private static final int MAX_PARTITIONS = 10_000;
 
-    private final ActiveController controller;
+    private final ControllerRequests controller;
 
-    public ElectionMethod(ActiveController controller) {
+    public ElectionMethod(ControllerRequests controller) {
         this.controller = controller;
     }
 

@@ -9,9 +9,9 @@ import io.taffrail.api.internal.v1.MetadataChange;
 import io.taffrail.api.v1.FinalizeFeatureLevelRequest;
 import io.taffrail.api.v1.FinalizeFeatureLevelResponse;
 import io.taffrail.broker.admin.requests.CallDeadline;
-import io.taffrail.broker.state.metadata.ActiveController;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.state.metadata.NoMetadata;
+import io.taffrail.broker.state.metadata.ControllerRequests;
+import io.taffrail.broker.state.metadata.NoMetadataError;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.FeatureLevel;
@@ -26,9 +26,9 @@ public final class FeatureLevelMethod {
     private static final Duration AT_MOST = Duration.ofSeconds(30);
 
     private final ClusterView view;
-    private final ActiveController controller;
+    private final ControllerRequests controller;
 
-    public FeatureLevelMethod(ClusterView view, ActiveController controller) {
+    public FeatureLevelMethod(ClusterView view, ControllerRequests controller) {
         this.view = view;
         this.controller = controller;
     }
@@ -46,7 +46,7 @@ public final class FeatureLevelMethod {
     /** Refuses the success of an older controller, which knows no level above its own. */
     private FinalizeFeatureLevelResponse requireComplete(FinalizeFeatureLevelResponse response) {
         if (response.getFeatureLevel() < FeatureLevel.MAX) {
-            NoMetadata.refuse(view.image());
+            NoMetadataError.refuse(view.image());
             throw controllerTooOld();
         }
         return response;

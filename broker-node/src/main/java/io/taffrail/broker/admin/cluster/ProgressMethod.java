@@ -13,11 +13,11 @@ import io.taffrail.api.internal.v1.ProgressTarget;
 import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.admin.requests.ProgressDescriptions;
 import io.taffrail.broker.replication.api.PartitionLeader;
+import io.taffrail.broker.replication.api.PartitionLocator;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.replication.api.PartitionQuery;
-import io.taffrail.broker.replication.api.Partitions;
 import io.taffrail.broker.replication.decide.LeaderState;
-import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.ReplicaTier;
 import io.taffrail.broker.state.metadata.ClusterView;
 import io.taffrail.broker.transport.connection.InvalidArgument;
 import io.taffrail.broker.transport.connection.MethodDefinitions;
@@ -42,7 +42,7 @@ public final class ProgressMethod {
     private static final int MAX_PARTITIONS = 10_000;
 
     private final ClusterView view;
-    private final Partitions partitions;
+    private final PartitionLocator partitions;
     private final ScheduledExecutorService executor;
 
     /**
@@ -51,7 +51,7 @@ public final class ProgressMethod {
      * @param executor looks the partitions up, because a request may name many
      */
     public ProgressMethod(
-            ClusterView view, Partitions partitions, ScheduledExecutorService executor) {
+            ClusterView view, PartitionLocator partitions, ScheduledExecutorService executor) {
         this.view = view;
         this.partitions = partitions;
         this.executor = executor;
@@ -124,11 +124,11 @@ public final class ProgressMethod {
                         .setLeaderEpoch(leader.leaderEpoch())
                         .setLogStartOffset(leader.logStartOffset());
         leader.tier()
-                .flatMap(PartitionTier::leadership)
+                .flatMap(ReplicaTier::leadership)
                 .ifPresent(
                         uploads -> progress.setTier(ProgressDescriptions.of(uploads.progress())));
         leader.highWatermark().ifPresent(progress::setHighWatermark);
-        for (LeaderState.Standing follower : leader.followers()) {
+        for (LeaderState.FollowerPosition follower : leader.followers()) {
             progress.addFollowers(
                     FollowerProgress.newBuilder()
                             .setBrokerId(follower.brokerId())

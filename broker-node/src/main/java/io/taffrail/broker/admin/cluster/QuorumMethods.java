@@ -9,7 +9,7 @@ import io.taffrail.api.v1.RemoveControllerRequest;
 import io.taffrail.api.v1.RemoveControllerResponse;
 import io.taffrail.api.v1.TransferControllerLeadershipRequest;
 import io.taffrail.api.v1.TransferControllerLeadershipResponse;
-import io.taffrail.broker.state.metadata.ActiveController;
+import io.taffrail.broker.state.metadata.ControllerRequests;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
@@ -21,9 +21,9 @@ public final class QuorumMethods {
     /** Long enough to copy the whole state to a new controller. */
     private static final Duration AT_MOST = Duration.ofMinutes(2);
 
-    private final ActiveController controller;
+    private final ControllerRequests controller;
 
-    public QuorumMethods(ActiveController controller) {
+    public QuorumMethods(ControllerRequests controller) {
         this.controller = controller;
     }
 

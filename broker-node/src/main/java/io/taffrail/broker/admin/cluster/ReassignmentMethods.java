@@ -20,11 +20,11 @@ import io.taffrail.broker.admin.requests.CallDeadline;
 import io.taffrail.broker.admin.requests.PartitionOutcomes;
 import io.taffrail.broker.admin.requests.TopicChangeChecks;
 import io.taffrail.broker.admin.requests.TopicNames;
-import io.taffrail.broker.state.metadata.ActiveController;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.state.metadata.NoMetadata;
+import io.taffrail.broker.state.metadata.ControllerRequests;
+import io.taffrail.broker.state.metadata.NoMetadataError;
 import io.taffrail.broker.transport.connection.InvalidArgument;
-import io.taffrail.broker.transport.connection.Page;
+import io.taffrail.broker.transport.connection.ListPage;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
@@ -44,13 +44,13 @@ public final class ReassignmentMethods {
     private static final int MAX_REASSIGNMENTS = 10_000;
 
     private final ClusterView view;
-    private final ActiveController controller;
+    private final ControllerRequests controller;
     private final ProgressReports progress;
     private final SizeSurvey sizes;
 
     public ReassignmentMethods(
             ClusterView view,
-            ActiveController controller,
+            ControllerRequests controller,
             ProgressReports progress,
             SizeSurvey sizes) {
         this.view = view;
@@ -72,7 +72,7 @@ public final class ReassignmentMethods {
             InvalidArgument.unlessWithin(1, request.getTopicsCount(), 1, "topics");
         }
         MetadataImage image = view.image();
-        NoMetadata.refuse(image);
+        NoMetadataError.refuse(image);
         return sizes.measure(image)
                 .thenComposeAsync(
                         figures -> askForPlan(figures.setPlan(request)),
@@ -176,9 +176,9 @@ public final class ReassignmentMethods {
     }
 
     public CompletableFuture<ListReassignmentsResponse> list(ListReassignmentsRequest request) {
-        Page page = Page.of(request.getPageSize(), request.getPageToken());
+        ListPage page = ListPage.of(request.getPageSize(), request.getPageToken());
         MetadataImage image = view.image();
-        NoMetadata.refuse(image);
+        NoMetadataError.refuse(image);
         List<Move> moves = moves(image, request.getTopic());
         List<Move> rest = page.after().map(token -> after(token, moves)).orElse(moves);
         List<Move> shown = rest.subList(0, Math.min(page.size(), rest.size()));
@@ -191,7 +191,7 @@ public final class ReassignmentMethods {
                     }
                     if (shown.size() < rest.size()) {
                         String last = shown.get(shown.size() - 1).token();
-                        response.setNextPageToken(Page.tokenAfter(last));
+                        response.setNextPageToken(ListPage.tokenAfter(last));
                     }
                     return response.build();
                 });
@@ -202,7 +202,7 @@ public final class ReassignmentMethods {
         ReassignmentStatus.Builder status =
                 status(move.ref(), move.partition(), image.moveThrottle());
         reports.of(move.partition())
-                .map(report -> CopyProgress.of(move.partition(), report))
+                .map(report -> ReassignmentCopyProgress.of(move.partition(), report))
                 .ifPresent(copy ->
                         status.setCopiedBytes(copy.copiedBytes())
                                 .setRemainingBytes(copy.remainingBytes()));
@@ -234,7 +234,7 @@ public final class ReassignmentMethods {
 
     private static List<Move> after(String token, List<Move> moves) {
         int slash = token.lastIndexOf('/');
-        Page numbered = new Page(1, Optional.of(token.substring(slash + 1)));
+        ListPage numbered = new ListPage(1, Optional.of(token.substring(slash + 1)));
         String topic = token.substring(0, Math.max(0, slash));
         int from = numbered.firstNumber();
         return moves.stream()

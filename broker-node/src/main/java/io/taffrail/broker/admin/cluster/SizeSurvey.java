@@ -140,7 +140,9 @@ public final class SizeSurvey {
                 reports.of(partition)
                         .ifPresent(report ->
                                 incoming.merge(
-                                        id, CopyProgress.lackingBytes(report, id), Long::sum));
+                                        id,
+                                        ReassignmentCopyProgress.lackingBytes(report, id),
+                                        Long::sum));
             }
         }
         for (DiskSpace.Builder disk : figures.getDisksBuilderList()) {

@@ -17,9 +17,9 @@ import io.taffrail.api.v1.PartitionRef;
 import io.taffrail.broker.admin.requests.CallDeadline;
 import io.taffrail.broker.admin.requests.TopicNames;
 import io.taffrail.broker.backups.store.TierAccess;
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.replication.ReplicaCompaction;
-import io.taffrail.broker.replication.Replicas;
+import io.taffrail.broker.replication.ReplicaSupervisor;
 import io.taffrail.broker.replication.api.SalvageResult;
 import io.taffrail.broker.transport.connection.InvalidArgument;
 import io.taffrail.broker.transport.connection.MethodDefinitions;
@@ -54,7 +54,7 @@ public final class StorageMethod {
 
     private final int brokerId;
     private final Supplier<JournalStatus> journal;
-    private final Replicas replicas;
+    private final ReplicaSupervisor replicas;
     private final Supplier<List<ReplicaCompaction.Failure>> compactionFailures;
     private final Supplier<List<HealthProblem>> storeProblems;
     private final Supplier<List<HealthProblem>> queueNotices;
@@ -66,7 +66,7 @@ public final class StorageMethod {
     public StorageMethod(
             int brokerId,
             Supplier<JournalStatus> journal,
-            Replicas replicas,
+            ReplicaSupervisor replicas,
             Supplier<List<ReplicaCompaction.Failure>> compactionFailures,
             Supplier<List<HealthProblem>> storeProblems,
             Supplier<List<HealthProblem>> queueNotices,
@@ -100,7 +100,7 @@ public final class StorageMethod {
     /**
      * Returns reports that ask this object about this broker, and other brokers about themselves.
      */
-    public StorageReports reports(Forwarding forwarding) {
+    public StorageReports reports(RequestForwarder forwarding) {
         return (broker, request) -> {
             if (broker.brokerId() == brokerId) {
                 return CompletableFuture.completedFuture(Optional.of(describe(request)));
@@ -119,7 +119,7 @@ public final class StorageMethod {
     /**
      * Returns probes that ask this object about this broker, and other brokers about themselves.
      */
-    public TierAccess.Probes probes(Forwarding forwarding) {
+    public TierAccess.Probes probes(RequestForwarder forwarding) {
         return (broker, storeId, atMost) -> {
             ProbeStoreRequest request =
                     ProbeStoreRequest.newBuilder()
@@ -145,7 +145,7 @@ public final class StorageMethod {
 
     /** Returns the problems and notices that this broker contributes to the cluster's health. */
     public HealthVerdict health() {
-        return ClusterVerdict.ofBroker(describe(DescribeStorageRequest.getDefaultInstance()));
+        return ClusterHealthVerdict.ofBroker(describe(DescribeStorageRequest.getDefaultInstance()));
     }
 
     private CompletableFuture<ProbeStoreResponse> probe(ProbeStoreRequest request) {

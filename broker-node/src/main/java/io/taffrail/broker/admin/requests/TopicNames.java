@@ -4,7 +4,7 @@ package io.taffrail.broker.admin.requests;
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.PartitionRef;
-import io.taffrail.broker.state.metadata.MissingTopic;
+import io.taffrail.broker.state.metadata.MissingTopicErrors;
 import io.taffrail.broker.transport.connection.InvalidArgument;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
@@ -88,6 +88,6 @@ public final class TopicNames {
         String said = name.isEmpty() ? "" : " '" + name + "'";
         String withId = id.map(topicId -> " with the id " + topicId).orElse("");
         return StatusTranslator.toException(
-                MissingTopic.failure(image, "there is no topic" + said + withId));
+                MissingTopicErrors.failure(image, "there is no topic" + said + withId));
     }
 }

@@ -7,7 +7,7 @@ import io.taffrail.api.v1.DeleteRecordsResult;
 import io.taffrail.api.v1.DeleteRecordsTarget;
 import io.taffrail.api.v1.PartitionRef;
 import io.taffrail.broker.records.forward.ForwardedItems;
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import java.time.Duration;
 import java.util.List;
@@ -19,14 +19,14 @@ import java.util.concurrent.CompletableFuture;
  * were added.
  */
 final class DeletionForwarding {
-    private final Forwarding forwarding;
+    private final RequestForwarder forwarding;
     private final boolean validateOnly;
     private final Duration atMost;
     private final ForwardedItems<DeleteRecordsTarget, DeleteRecordsResult> targets =
             new ForwardedItems<>(
                     Integer.MAX_VALUE, "the leader returned no result for this target");
 
-    DeletionForwarding(Forwarding forwarding, boolean validateOnly, Duration atMost) {
+    DeletionForwarding(RequestForwarder forwarding, boolean validateOnly, Duration atMost) {
         this.forwarding = forwarding;
         this.validateOnly = validateOnly;
         this.atMost = atMost;

@@ -9,8 +9,8 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.tier.BackupPoint;
 import io.taffrail.tier.backup.BackupStore;
-import io.taffrail.tier.backup.PointCheck;
-import io.taffrail.tier.bucket.Lanes;
+import io.taffrail.tier.backup.RecoveryPointVerifier;
+import io.taffrail.tier.bucket.ParallelStoreRequests;
 import io.taffrail.tier.store.StoreException;
 import java.lang.ref.SoftReference;
 import java.util.List;
@@ -25,7 +25,7 @@ final class DeletionPointCheck {
     /** Size up to which a topic is downloaded. In a larger one, only the objects' sizes count. */
     private static final long MAX_DOWNLOADED_BYTES = 256 << 20;
 
-    private record Opened(BackupPoint point, BackupIndex index, PointCheck check) {}
+    private record Opened(BackupPoint point, BackupIndex index, RecoveryPointVerifier check) {}
 
     private final BackupStore store;
     private final Executor threads;
@@ -45,10 +45,10 @@ final class DeletionPointCheck {
      * Completes with the offsets of the topic, and of its readers' state, that the point cannot
      * restore.
      */
-    synchronized CompletableFuture<List<PointCheck.Hole>> holes(
+    synchronized CompletableFuture<List<RecoveryPointVerifier.Hole>> holes(
             BackupPoint point, TopicId topicId) {
-        CompletableFuture<List<PointCheck.Hole>> holes =
-                last.thenCompose(earlier -> Lanes.call(point, this::open, threads))
+        CompletableFuture<List<RecoveryPointVerifier.Hole>> holes =
+                last.thenCompose(earlier -> ParallelStoreRequests.call(point, this::open, threads))
                         .thenCompose(found -> holes(found, topicId));
         last = holes.exceptionally(thrown -> List.of());
         return holes;
@@ -61,13 +61,14 @@ final class DeletionPointCheck {
                     new Opened(
                             point,
                             store.index(point),
-                            PointCheck.after(store, point.clusterId(), threads, 1));
+                            RecoveryPointVerifier.after(store, point.clusterId(), threads, 1));
             opened = new SoftReference<>(found);
         }
         return found;
     }
 
-    private static CompletableFuture<List<PointCheck.Hole>> holes(Opened found, TopicId topicId) {
+    private static CompletableFuture<List<RecoveryPointVerifier.Hole>> holes(
+            Opened found, TopicId topicId) {
         List<BackupTopic> topics =
                 found.index.getTopicsList().stream()
                         .filter(topic ->
@@ -75,7 +76,7 @@ final class DeletionPointCheck {
                                         || topic.getName().equals(TopicEntry.GROUPS))
                         .toList();
         long bytes =
-                PointCheck.Part.of(topics).stream()
+                RecoveryPointVerifier.Part.of(topics).stream()
                         .flatMap(part -> part.stored().getLog().getPiecesList().stream())
                         .mapToLong(BackupPiece::getBytes)
                         .sum();

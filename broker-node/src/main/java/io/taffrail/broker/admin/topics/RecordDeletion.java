@@ -11,13 +11,13 @@ import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.admin.requests.CallDeadline;
 import io.taffrail.broker.admin.requests.TopicNames;
 import io.taffrail.broker.records.forward.ForwardedCalls;
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.api.PartitionLeader.DeleteOutcome;
+import io.taffrail.broker.replication.api.PartitionLocator;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import io.taffrail.broker.replication.api.PartitionQuery;
-import io.taffrail.broker.replication.api.Partitions;
 import io.taffrail.broker.state.metadata.ClusterView;
 import io.taffrail.broker.transport.connection.InvalidArgument;
 import io.taffrail.logstore.transaction.Visibility;
@@ -41,14 +41,14 @@ public final class RecordDeletion {
     private static final Duration AT_MOST = Duration.ofSeconds(27);
 
     private final ClusterView view;
-    private final Partitions partitions;
-    private final Forwarding forwarding;
+    private final PartitionLocator partitions;
+    private final RequestForwarder forwarding;
     private final ScheduledExecutorService timer;
 
     public RecordDeletion(
             ClusterView view,
-            Partitions partitions,
-            Forwarding forwarding,
+            PartitionLocator partitions,
+            RequestForwarder forwarding,
             ScheduledExecutorService timer) {
         this.view = view;
         this.partitions = partitions;

@@ -16,20 +16,20 @@ import io.taffrail.broker.admin.requests.CallDeadline;
 import io.taffrail.broker.admin.requests.ChangeResult;
 import io.taffrail.broker.admin.requests.TopicChangeChecks;
 import io.taffrail.broker.backups.store.BackupAccess;
-import io.taffrail.broker.backups.store.StoreAdmission;
+import io.taffrail.broker.backups.store.ObjectStoreCheck;
 import io.taffrail.broker.backups.store.TierAccess;
 import io.taffrail.broker.backups.take.BackupPlan;
-import io.taffrail.broker.state.metadata.ActiveController;
 import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.broker.state.metadata.ControllerRequests;
 import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.config.TopicDefaults;
+import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.model.tier.BackupPoint;
-import io.taffrail.model.tier.Backups;
-import io.taffrail.model.tier.Tiers;
+import io.taffrail.model.tier.TieredStorageMetadata;
 import io.taffrail.tier.backup.BackupStore;
 import io.taffrail.tier.store.RetryingStore;
 import java.time.Duration;
@@ -50,14 +50,14 @@ public final class TopicDeletion {
     private static final Duration POINT_AT_MOST = Duration.ofHours(1);
 
     private final ClusterView view;
-    private final ActiveController controller;
+    private final ControllerRequests controller;
     private final BackupAccess backups;
     private final DeletionPointCheck check;
     private final ScheduledExecutorService timer;
 
     public TopicDeletion(
             ClusterView view,
-            ActiveController controller,
+            ControllerRequests controller,
             TierAccess tiers,
             BackupAccess backups,
             ScheduledExecutorService timer) {
@@ -99,7 +99,7 @@ public final class TopicDeletion {
 
     /** Asks the metadata too, so that one broker without the interval does not skip the point. */
     private boolean hasBackups(MetadataImage image) {
-        Backups state = image.tiers().backups();
+        BackupMetadata state = image.tiers().backups();
         return !state.isRehearsal() && (state.isActive() || backups.interval().isPresent());
     }
 
@@ -195,7 +195,7 @@ public final class TopicDeletion {
         return check.holes(point, topicId)
                 .thenApply(holes -> {
                     if (!holes.isEmpty()) {
-                        throw StoreAdmission.refusal(
+                        throw ObjectStoreCheck.refusal(
                                 "objects of earlier points are bad, so run 'taffrail backup now --full' first. The point lacks "
                                         + holes.getFirst());
                     }
@@ -229,7 +229,7 @@ public final class TopicDeletion {
     }
 
     private CompletableFuture<DeleteTopicResponse> send(DeleteTopicRequest request) {
-        Tiers before = view.image().tiers();
+        TieredStorageMetadata before = view.image().tiers();
         boolean keepsObjects = before.backups().isActive() || before.backups().keepsOrigin();
         return controller
                 .administer(

@@ -16,15 +16,15 @@ import io.taffrail.broker.admin.requests.TopicDescriptions;
 import io.taffrail.broker.admin.requests.TopicNames;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.state.metadata.NoMetadata;
+import io.taffrail.broker.state.metadata.NoMetadataError;
 import io.taffrail.broker.transport.connection.InvalidArgument;
-import io.taffrail.broker.transport.connection.Page;
+import io.taffrail.broker.transport.connection.ListPage;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
+import io.taffrail.model.access.PrincipalRights;
 import io.taffrail.model.access.ResourceKind;
-import io.taffrail.model.access.Rights;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
@@ -64,9 +64,9 @@ public final class TopicQueries {
     }
 
     public CompletableFuture<ListTopicsResponse> list(ListTopicsRequest request) {
-        Page page = Page.of(request.getPageSize(), request.getPageToken());
+        ListPage page = ListPage.of(request.getPageSize(), request.getPageToken());
         MetadataImage image = view.image();
-        NoMetadata.refuse(image);
+        NoMetadataError.refuse(image);
         ListTopicsResponse.Builder response = ListTopicsResponse.newBuilder();
         List<NamePattern> visible = CallRights.current().visible(ResourceKind.TOPIC);
         List<TopicImage> listed = new ArrayList<>();
@@ -84,7 +84,7 @@ public final class TopicQueries {
                 continue;
             }
             if (listed.size() == page.size() || asked.size() >= PARTITIONS_ASKED) {
-                response.setNextPageToken(Page.tokenAfter(last));
+                response.setNextPageToken(ListPage.tokenAfter(last));
                 break;
             }
             listed.add(topic);
@@ -100,7 +100,7 @@ public final class TopicQueries {
                                 TopicDescriptions.summary(topic.topic(), topic.partitions().size())
                                         .toBuilder();
                         if (request.getIncludeStatistics()) {
-                            summary.setStatistics(TopicSums.of(topic, reports));
+                            summary.setStatistics(TopicStatisticsCalculator.of(topic, reports));
                         }
                         response.addTopics(summary);
                     }
@@ -109,7 +109,7 @@ public final class TopicQueries {
     }
 
     private static Map<String, TopicId> from(
-            MetadataImage image, ListTopicsRequest request, Page page) {
+            MetadataImage image, ListTopicsRequest request, ListPage page) {
         String first = request.getNamePrefix();
         String after = page.after().orElse(first);
         return image.topicIdsByName().tailMap(first.compareTo(after) > 0 ? first : after);
@@ -120,7 +120,7 @@ public final class TopicQueries {
         if (request.getTopic().isEmpty() && id.isEmpty()) {
             throw InvalidArgument.of("topic", "either topic or topic_id must be set");
         }
-        Page page = Page.of(request.getPageSize(), request.getPageToken());
+        ListPage page = ListPage.of(request.getPageSize(), request.getPageToken());
         int first = page.firstNumber();
         CallRights caller = CallRights.current();
         return find(request.getTopic(), id)
@@ -139,7 +139,7 @@ public final class TopicQueries {
 
     /** Leaves out what an exact ACL of Kafka does not cover (A4). */
     private static DescribeTopicResponse shown(
-            DescribeTopicResponse all, DescribeTopicRequest request, Rights rights) {
+            DescribeTopicResponse all, DescribeTopicRequest request, PrincipalRights rights) {
         DescribeTopicResponse.Builder shown = all.toBuilder();
         if (request.getOnlySettings()) {
             shown.clearNextPageToken().getTopicBuilder().clearPartitions();
@@ -147,7 +147,7 @@ public final class TopicQueries {
         return shown.setTopic(withVisibleSettings(shown.getTopic(), rights)).build();
     }
 
-    static TopicDescription withVisibleSettings(TopicDescription topic, Rights rights) {
+    static TopicDescription withVisibleSettings(TopicDescription topic, PrincipalRights rights) {
         if (rights.allows(Permission.onTopic(Operation.DESCRIBE, topic.getTopic()).forSettings())) {
             return topic;
         }
@@ -192,7 +192,7 @@ public final class TopicQueries {
             TopicImage topic,
             MetadataImage image,
             int first,
-            Page page,
+            ListPage page,
             DescribeTopicRequest request) {
         int count = topic.partitions().size();
         int end = (int) Math.min((long) first + page.size(), count);
@@ -204,7 +204,7 @@ public final class TopicQueries {
                 .ifPresent(tier -> description.setTierId(tier.tierId().toString()));
         DescribeTopicResponse.Builder response = DescribeTopicResponse.newBuilder();
         if (end < count) {
-            response.setNextPageToken(Page.tokenAfter(Integer.toString(end - 1)));
+            response.setNextPageToken(ListPage.tokenAfter(Integer.toString(end - 1)));
         }
         return partitions(asked, image, request.getIncludeProgress())
                 .thenApply(partitions ->

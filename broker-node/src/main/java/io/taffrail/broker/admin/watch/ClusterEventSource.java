@@ -27,7 +27,7 @@ import java.util.stream.Stream;
  * sent last. The events are created while the client has room for them, so a watch holds at most
  * two images.
  */
-final class ClusterEventSource implements Watch.Source<WatchClusterResponse> {
+final class ClusterEventSource implements WatchStream.Source<WatchClusterResponse> {
     private static final int MAX_EVENTS = 500;
 
     private final ClusterView view;

@@ -36,7 +36,7 @@ import java.util.Set;
  * later ones those whose leaders, limits or number of partitions changed. Between responses it
  * keeps only the last image, which is shared.
  */
-final class TopicUpdateSource implements Watch.Source<WatchTopicsResponse> {
+final class TopicUpdateSource implements WatchStream.Source<WatchTopicsResponse> {
     private final ClusterView view;
     private final TopicDefaults defaults;
     private final Set<String> names;

@@ -8,7 +8,7 @@ import io.taffrail.api.v1.ClusterEventKind;
 import io.taffrail.api.v1.WatchClusterRequest;
 import io.taffrail.api.v1.WatchClusterResponse;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.state.metadata.NoMetadata;
+import io.taffrail.broker.state.metadata.NoMetadataError;
 import io.taffrail.broker.transport.connection.InvalidArgument;
 import io.taffrail.broker.transport.connection.MethodDefinitions;
 import io.taffrail.broker.transport.connection.StreamLifetime;
@@ -48,9 +48,9 @@ public final class WatchClusterMethod {
                         "kinds", "contains a kind that this version does not know");
             }
         }
-        NoMetadata.refuse(view.image());
-        Watch<WatchClusterResponse> watch =
-                new Watch<>(
+        NoMetadataError.refuse(view.image());
+        WatchStream<WatchClusterResponse> watch =
+                new WatchStream<>(
                         observer,
                         new ClusterEventSource(view, request.getKindsList()),
                         executor,

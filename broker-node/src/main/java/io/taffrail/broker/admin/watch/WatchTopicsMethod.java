@@ -62,8 +62,8 @@ public final class WatchTopicsMethod {
         InvalidArgument.unlessWithin(
                 0, request.getClientRack().length(), MAX_RACK_LENGTH, "client_rack");
         CallRights rights = CallRights.current();
-        Watch<WatchTopicsResponse> watch =
-                new Watch<>(
+        WatchStream<WatchTopicsResponse> watch =
+                new WatchStream<>(
                         observer,
                         new TopicUpdateSource(view, defaults, request, rights),
                         executor,

@@ -22,12 +22,12 @@ import io.taffrail.broker.admin.access.AccessMethods;
 import io.taffrail.broker.admin.cluster.SizeSurvey;
 import io.taffrail.broker.admin.requests.CallDeadline;
 import io.taffrail.broker.backups.store.BackupAccess;
-import io.taffrail.broker.backups.store.StoreAdmission;
+import io.taffrail.broker.backups.store.ObjectStoreCheck;
 import io.taffrail.broker.backups.store.TierAccess;
 import io.taffrail.broker.security.CallRights;
-import io.taffrail.broker.state.metadata.ActiveController;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.state.metadata.NoMetadata;
+import io.taffrail.broker.state.metadata.ControllerRequests;
+import io.taffrail.broker.state.metadata.NoMetadataError;
 import io.taffrail.broker.transport.connection.InvalidArgument;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -39,10 +39,10 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.tier.TierId;
+import io.taffrail.tier.backup.BackupSeries;
 import io.taffrail.tier.backup.BackupStore;
-import io.taffrail.tier.backup.PointCheck.Hole;
-import io.taffrail.tier.backup.Series;
-import io.taffrail.tier.bucket.Lanes;
+import io.taffrail.tier.backup.RecoveryPointVerifier.Hole;
+import io.taffrail.tier.bucket.ParallelStoreRequests;
 import io.taffrail.tier.bucket.StoreMarker;
 import io.taffrail.tier.store.RetryingStore;
 import java.time.Duration;
@@ -66,8 +66,8 @@ public final class RecoveryPointMethods {
     private static final Duration COMMAND_AT_MOST = Duration.ofSeconds(60);
 
     private final ClusterView view;
-    private final ActiveController controller;
-    private final StoreAdmission admission;
+    private final ControllerRequests controller;
+    private final ObjectStoreCheck admission;
     private final TierAccess access;
     private final BackupAccess backups;
     private final AccessMethods rules;
@@ -80,7 +80,7 @@ public final class RecoveryPointMethods {
 
     public RecoveryPointMethods(
             ClusterView view,
-            ActiveController controller,
+            ControllerRequests controller,
             TierAccess access,
             BackupAccess backups,
             AccessMethods rules,
@@ -88,7 +88,7 @@ public final class RecoveryPointMethods {
             TopicDefaults defaults) {
         this.view = view;
         this.controller = controller;
-        this.admission = new StoreAdmission(view, controller, access);
+        this.admission = new ObjectStoreCheck(view, controller, access);
         this.access = access;
         this.backups = backups;
         this.rules = rules;
@@ -103,14 +103,14 @@ public final class RecoveryPointMethods {
     public CompletableFuture<ListRecoveryPointsResponse> list(ListRecoveryPointsRequest request) {
         return admission
                 .within(
-                        Lanes.call(store, BackupStore::allSeries, access.threads()),
+                        ParallelStoreRequests.call(store, BackupStore::allSeries, access.threads()),
                         CallDeadline.remaining(COMMAND_AT_MOST))
-                .thenApply(Series::describe);
+                .thenApply(BackupSeries::describe);
     }
 
     public CompletableFuture<CreateRecoveryPointResponse> create(
             CreateRecoveryPointRequest request) {
-        NoMetadata.refuse(view.image());
+        NoMetadataError.refuse(view.image());
         if (request.getValidateOnly()) {
             return admission
                     .admit(true, request.getNewStore(), CallDeadline.remaining(COMMAND_AT_MOST))
@@ -131,7 +131,7 @@ public final class RecoveryPointMethods {
 
     public CompletableFuture<RestoreClusterResponse> restore(RestoreClusterRequest request) {
         check(request);
-        NoMetadata.refuse(view.image());
+        NoMetadataError.refuse(view.image());
         if (!isRestoring.compareAndSet(false, true)) {
             throw StatusTranslator.toException(
                     LogFailure.of(LogError.OVERLOADED, "this broker is busy with another restore"));
@@ -191,9 +191,9 @@ public final class RecoveryPointMethods {
         private final Context call;
         private final UUID clusterId = UUID.fromString(view.clusterId());
         private MetadataImage image;
-        private PointPlan plan;
+        private RecoveryPointRestorePlan plan;
         private RestoreClusterResponse.Builder response;
-        private Optional<ReaderRestore> readers = Optional.empty();
+        private Optional<GroupAndQueueRestore> readers = Optional.empty();
 
         Restore(RestoreClusterRequest request, Context call) {
             this.request = request;
@@ -215,8 +215,8 @@ public final class RecoveryPointMethods {
                                                 .formatted(FeatureLevel.WHOLE_UNDELETE))
                                 .with("required", FeatureLevel.WHOLE_UNDELETE));
             }
-            PointChoice choice =
-                    new PointChoice(
+            RecoveryPointSearch choice =
+                    new RecoveryPointSearch(
                             store,
                             access.threads(),
                             (int)
@@ -227,7 +227,7 @@ public final class RecoveryPointMethods {
                             image,
                             clusterId,
                             request);
-            return Lanes.call(choice, PointChoice::choose, access.threads())
+            return ParallelStoreRequests.call(choice, RecoveryPointSearch::choose, access.threads())
                     .thenCompose(chosen ->
                             send(planOf(chosen, List.of()).emptyStep().build(), true)
                                     .thenCompose(allowed -> choice.holes(chosen))
@@ -256,15 +256,17 @@ public final class RecoveryPointMethods {
                         "the positions of groups and the jobs of queues return only if you run 'taffrail cluster finalize' first");
                 return CompletableFuture.completedFuture(null);
             }
-            return Lanes.call(
-                            new ReaderRestore(backups.readers(), plan, request.hasTime(), response),
+            return ParallelStoreRequests.call(
+                            new GroupAndQueueRestore(
+                                    backups.readers(), plan, request.hasTime(), response),
                             each -> each.find(request.getAcceptLoss()),
                             access.threads())
                     .thenAccept(found ->
-                            readers = Optional.of(found).filter(ReaderRestore::hasReaders));
+                            readers = Optional.of(found).filter(GroupAndQueueRestore::hasReaders));
         }
 
-        private PointPlan planOf(PointChoice.Chosen chosen, List<Hole> holes) {
+        private RecoveryPointRestorePlan planOf(
+                RecoveryPointSearch.Chosen chosen, List<Hole> holes) {
             boolean isOfTopic = !request.getTopic().isEmpty();
             PointRestoreMode mode =
                     isOfTopic
@@ -279,7 +281,7 @@ public final class RecoveryPointMethods {
                                     .count();
             // A topic can be deleted and restored many times, and needs a new id each time.
             String seed = (isOfTopic ? access.ids().get() : clusterId).toString();
-            return new PointPlan(
+            return new RecoveryPointRestorePlan(
                     chosen.index(),
                     chosen.topics(),
                     mode,
@@ -295,40 +297,40 @@ public final class RecoveryPointMethods {
         }
 
         private CompletableFuture<Void> describe(
-                PointChoice.Chosen chosen, List<Hole> holes, PointChoice choice) {
+                RecoveryPointSearch.Chosen chosen, List<Hole> holes, RecoveryPointSearch choice) {
             plan = planOf(chosen, holes);
-            response = PointDescription.of(plan).setResumed(chosen.isResumed());
+            response = ClusterRestorePreview.of(plan).setResumed(chosen.isResumed());
             if (request.getTakeOver()) {
                 requireRetentionOf(chosen);
                 warningOfTakeOver(chosen).ifPresent(response::addWarnings);
             }
-            return Lanes.call(chosen, choice::namesake, access.threads())
+            return ParallelStoreRequests.call(chosen, choice::namesake, access.threads())
                     .thenAccept(older ->
                             older.ifPresent(point ->
                                     response.addWarnings(
                                             "an earlier topic had this name. To restore that one instead, give --at "
-                                                    + PointChoice.exactly(point))))
+                                                    + RecoveryPointSearch.exactly(point))))
                     .thenCompose(searched -> choice.withLaterUploads(chosen))
                     .thenAccept(topics -> {
                         if (!topics.isEmpty()) {
                             response.addWarnings(
                                     "the store has later records of %s, which the restore leaves out. To read them, run 'taffrail topic restore' in another cluster"
-                                            .formatted(PointDescription.named(topics)));
+                                            .formatted(ClusterRestorePreview.named(topics)));
                         }
                     });
         }
 
         /** This cluster's retention decides when all former points are deleted (B16). */
-        private void requireRetentionOf(PointChoice.Chosen chosen) {
+        private void requireRetentionOf(RecoveryPointSearch.Chosen chosen) {
             long formerMs = chosen.index().getRetentionMs();
             if (!chosen.isResumed() && formerMs > backups.retention().toMillis()) {
-                throw StoreAdmission.refusal(
+                throw ObjectStoreCheck.refusal(
                         "this cluster would delete the former one's recovery points early. Start its brokers with backup.retention.ms=%d, as that one had"
                                 .formatted(formerMs));
             }
         }
 
-        private Optional<String> warningOfTakeOver(PointChoice.Chosen chosen) {
+        private Optional<String> warningOfTakeOver(RecoveryPointSearch.Chosen chosen) {
             if (backups.interval().isEmpty()) {
                 return Optional.of(
                         "this cluster takes no backups. Set backup.interval.ms on all brokers");
@@ -344,7 +346,7 @@ public final class RecoveryPointMethods {
         /** Returns the steps. A topic that an earlier call has created keeps its random id. */
         private List<PointRestore> steps() {
             List<PointRestore> steps = plan.steps();
-            return image.topic(PointChoice.targetOf(request))
+            return image.topic(RecoveryPointSearch.targetOf(request))
                     .map(present -> {
                         PointRestore.Builder step = steps.get(0).toBuilder();
                         step.getTopicsBuilder(0)
@@ -364,13 +366,13 @@ public final class RecoveryPointMethods {
                                     valid -> sizes.measure(image),
                                     call.fixedContextExecutor(access.timer()))
                             .thenAccept(figures ->
-                                    RestoreRoom.require(
+                                    RestoreDiskSpaceCheck.require(
                                             plan.topics(),
                                             plan.created(),
                                             previews,
                                             figures.getDisksList()))
                             .thenCompose(valid ->
-                                    Lanes.call(
+                                    ParallelStoreRequests.call(
                                             storeId,
                                             id -> {
                                                 StoreMarker.require(store.store(), id);
@@ -380,18 +382,19 @@ public final class RecoveryPointMethods {
             if (!request.getTakeOver()) {
                 return checked;
             }
-            return checked.thenCompose(
-                            valid -> Lanes.call(takeOver(), PointTakeOver::check, access.threads()))
+            return checked.thenCompose(valid ->
+                            ParallelStoreRequests.call(
+                                    takeOver(), BackupTakeOver::check, access.threads()))
                     .thenAccept(rival -> rival.ifPresent(response::addWarnings));
         }
 
-        private PointTakeOver takeOver() {
-            return new PointTakeOver(store, clusterId, plan, request.getForce());
+        private BackupTakeOver takeOver() {
+            return new BackupTakeOver(store, clusterId, plan, request.getForce());
         }
 
         private CompletableFuture<Void> execute() {
             if (call.isCancelled()) {
-                throw StoreAdmission.refusal("the restore has not begun in time");
+                throw ObjectStoreCheck.refusal("the restore has not begun in time");
             }
             LOG.info(
                     "restoring {} from the recovery point of {} of the cluster {}",
@@ -411,7 +414,8 @@ public final class RecoveryPointMethods {
             }
             CompletableFuture<?> begun =
                     request.getTakeOver()
-                            ? Lanes.call(takeOver(), PointTakeOver::claim, access.threads())
+                            ? ParallelStoreRequests.call(
+                                    takeOver(), BackupTakeOver::claim, access.threads())
                             : CompletableFuture.completedFuture(null);
             return begun.thenCompose(claimed -> send(plan.emptyStep().build(), false))
                     .thenCompose(locked ->
@@ -429,14 +433,14 @@ public final class RecoveryPointMethods {
             if (!view.image().tiers().backups().isCreating()) {
                 return List.of();
             }
-            return RestoredAccess.batches(
+            return AccessRestoreOrder.batches(
                     AccessTranslator.toModel(plan.index().getAccess()), view.image().access());
         }
     }
 
     private CompletableFuture<AdministerResponse> send(PointRestore step, boolean validateOnly) {
         return controller.administer(
-                StoreAdmission.request(
+                ObjectStoreCheck.request(
                         TierCommand.newBuilder().setRestorePoint(step), validateOnly),
                 COMMAND_AT_MOST);
     }

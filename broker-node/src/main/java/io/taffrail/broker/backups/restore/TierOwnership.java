@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.backups.restore;
 
-import io.taffrail.broker.backups.store.StoreAdmission;
+import io.taffrail.broker.backups.store.ObjectStoreCheck;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.tier.FormerTier;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TopicTier;
-import io.taffrail.tier.bucket.Bucket;
 import io.taffrail.tier.bucket.TakeOverMarker;
+import io.taffrail.tier.bucket.TierCatalog;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import io.taffrail.tier.write.TierDeletion;
@@ -23,7 +23,7 @@ import java.util.TreeSet;
 record TierOwnership(ObjectStore store, MetadataImage image) {
 
     /** Returns the retired tiers that may be a topic's, except those that were put back. */
-    Set<TierId> deleted(Bucket.Contents contents, String topic) throws StoreException {
+    Set<TierId> deleted(TierCatalog.Contents contents, String topic) throws StoreException {
         Set<TierId> candidates = new TreeSet<>(contents.unreadable().keySet());
         contents.readable().stream()
                 .filter(folder -> folder.topic().equals(topic))
@@ -64,7 +64,7 @@ record TierOwnership(ObjectStore store, MetadataImage image) {
 
     static void requireNoRival(TierId tierId, Optional<TierId> rival) {
         if (rival.isPresent()) {
-            throw StoreAdmission.refusal(
+            throw ObjectStoreCheck.refusal(
                     "the tier %s was already taken over by %s. If that cluster is gone too, restore its tier. If its restore has failed, try again, or withdraw it with 'taffrail tier remove'"
                             .formatted(tierId, rival.get()));
         }
@@ -73,7 +73,7 @@ record TierOwnership(ObjectStore store, MetadataImage image) {
     private void requireSpared(TierId tierId, TopicTier place) throws StoreException {
         Optional<TierDeletion.State> state = deletionOf(tierId);
         if (state.equals(Optional.of(TierDeletion.State.DELETING))) {
-            throw StoreAdmission.refusal(
+            throw ObjectStoreCheck.refusal(
                     "this cluster is still deleting the objects of the tier %s. Put all of them back from the bucket's versions or a backup, and try again"
                             .formatted(tierId));
         }
@@ -81,7 +81,7 @@ record TierOwnership(ObjectStore store, MetadataImage image) {
                 && !place.owned().contains(tierId)
                 && !TakeOverMarker.isOfAnotherCluster(
                         store, tierId, image.tiers().retired().keySet())) {
-            throw StoreAdmission.refusal(
+            throw ObjectStoreCheck.refusal(
                     "this cluster has deleted the topic of the tier %s, and may delete its objects. To keep them, restore that tier with --take-over"
                             .formatted(tierId));
         }

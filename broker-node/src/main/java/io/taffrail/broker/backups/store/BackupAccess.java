@@ -30,7 +30,7 @@ public record BackupAccess(
         Duration retention,
         BiFunction<TakePointRequest, Duration, CompletableFuture<BackupPoint>> takePoint,
         Sealing sealing,
-        Readers readers) {
+        GroupsAndQueues readers) {
     /** Stop of a topic's commits at all brokers (B21). */
     public interface Sealing {
         CompletableFuture<DeleteTopicResponse> during(
@@ -43,7 +43,7 @@ public record BackupAccess(
      * Groups and queues that have read a topic of a point (B22). Each request names one partition
      * of {@code __groups}.
      */
-    public interface Readers {
+    public interface GroupsAndQueues {
         /** Names of the readers in one partition. */
         record Found(Set<String> groups, Set<String> queues) {}
 

@@ -3,12 +3,12 @@ package io.taffrail.broker.backups.take;
 
 import io.taffrail.api.internal.v1.BackupCommand;
 import io.taffrail.api.internal.v1.BackupObjectName;
+import io.taffrail.broker.replication.tier.FailureStreak;
 import io.taffrail.broker.replication.tier.TierEnvironment;
-import io.taffrail.broker.replication.tier.Trouble;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.tier.BackupChange.Kept;
+import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.model.tier.BackupPoint;
-import io.taffrail.model.tier.Backups;
 import io.taffrail.tier.backup.BackupSweep;
 import java.time.Duration;
 import java.util.LinkedHashMap;
@@ -46,8 +46,8 @@ public final class BackupExpiry {
 
     private final BackupEnvironment environment;
     private final TierEnvironment node;
-    private final PointClock clock;
-    private final Trouble trouble;
+    private final RecoveryPointClock clock;
+    private final FailureStreak trouble;
     private volatile Optional<Loss> loss = Optional.empty();
     private long lossNanos;
     private long commandNanos;
@@ -59,17 +59,17 @@ public final class BackupExpiry {
     /** Last point of each cluster from before a recovery, once it has expired (B20). */
     private final Map<UUID, BackupPoint> recovered = new LinkedHashMap<>();
 
-    public BackupExpiry(BackupEnvironment environment, PointClock clock) {
+    public BackupExpiry(BackupEnvironment environment, RecoveryPointClock clock) {
         this.environment = environment;
         this.node = environment.node();
         this.clock = clock;
-        this.trouble = new Trouble(node.clock());
+        this.trouble = new FailureStreak(node.clock());
         this.commandNanos = node.clock().nanoTime();
         this.sweepNanos = commandNanos;
     }
 
     public void step(MetadataImage image) {
-        Backups backups = image.tiers().backups();
+        BackupMetadata backups = image.tiers().backups();
         long sinceNewestMs = clock.sinceNewestMs(backups);
         if (!environment.isRunnerIn(image) || backups.isRehearsal()) {
             loss = Optional.empty();
@@ -97,7 +97,7 @@ public final class BackupExpiry {
         }
     }
 
-    private void propose(BackupCommand command, Backups backups) {
+    private void propose(BackupCommand command, BackupMetadata backups) {
         for (Kept expired : backups.points().headMap(command.getExpireBelow()).values()) {
             if (!isOwn(expired)) {
                 recovered.put(expired.point().clusterId(), expired.point());
@@ -110,7 +110,7 @@ public final class BackupExpiry {
         return kept.point().clusterId().equals(environment.clusterId());
     }
 
-    private Optional<BackupCommand> expiry(Backups backups, long sinceNewestMs) {
+    private Optional<BackupCommand> expiry(BackupMetadata backups, long sinceNewestMs) {
         if (!backups.points().isEmpty()) {
             return environment
                     .plan()
@@ -135,7 +135,7 @@ public final class BackupExpiry {
         return new BackupSweep(environment.store(), environment.clusterId());
     }
 
-    private void sweep(Backups backups) {
+    private void sweep(BackupMetadata backups) {
         BackupSweep sweep = newSweep();
         long last = backups.attempt().number();
         if (backups.origin().isPresent() && !backups.keepsOrigin() && !hasEmptiedOrigin) {
@@ -203,7 +203,7 @@ public final class BackupExpiry {
     }
 
     /** Returns the results of the latest sweeps. */
-    public Trouble trouble() {
+    public FailureStreak trouble() {
         return trouble;
     }
 }

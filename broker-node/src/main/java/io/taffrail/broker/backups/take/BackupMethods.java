@@ -16,7 +16,7 @@ import io.taffrail.api.internal.v1.PreparedLog;
 import io.taffrail.api.internal.v1.ReleaseRequest;
 import io.taffrail.api.internal.v1.ReleaseResponse;
 import io.taffrail.broker.TimeLimit;
-import io.taffrail.broker.replication.Replicas;
+import io.taffrail.broker.replication.ReplicaSupervisor;
 import io.taffrail.broker.replication.api.CommitHold;
 import io.taffrail.broker.replication.leader.LeaderReplica;
 import io.taffrail.logstore.LogPin;
@@ -34,7 +34,7 @@ import java.util.concurrent.ConcurrentHashMap;
 
 /**
  * Part of one broker in the attempts to take a recovery point. It works for one attempt at a time,
- * the latest. Thread-safe. No method blocks. They fail with an {@link Obstacle}.
+ * the latest. Thread-safe. No method blocks. They fail with an {@link BackupFailedException}.
  */
 public final class BackupMethods {
     private static final Duration METADATA_WITHIN = Duration.ofSeconds(3);
@@ -55,7 +55,7 @@ public final class BackupMethods {
     private static final class Attempt {
         final PrepareRequest request;
         final List<LeaderReplica> leaders;
-        final List<LogCopy.Noted> noted = new ArrayList<>();
+        final List<LogBackup.Noted> noted = new ArrayList<>();
         Phase phase = Phase.PREPARED;
         long calls;
         CompletableFuture<List<BackupLog>> copy; // null until it begins
@@ -67,16 +67,17 @@ public final class BackupMethods {
     }
 
     private final BackupEnvironment environment;
-    private final Replicas replicas;
+    private final ReplicaSupervisor replicas;
     private final CommitHold hold;
 
     // Guarded by this
     private Attempt present; // null if there is none
     private long latest;
     private Basis basis;
-    private CopyRun.Unfinished unfinished;
+    private BackupUpload.Unfinished unfinished;
 
-    public BackupMethods(BackupEnvironment environment, Replicas replicas, CommitHold hold) {
+    public BackupMethods(
+            BackupEnvironment environment, ReplicaSupervisor replicas, CommitHold hold) {
         this.environment = environment;
         this.replicas = replicas;
         this.hold = hold;
@@ -90,7 +91,7 @@ public final class BackupMethods {
                 .await(version, METADATA_WITHIN)
                 .thenApply(image -> {
                     if (!image.version().isAtLeast(version)) {
-                        throw new Obstacle("its metadata is out of date");
+                        throw new BackupFailedException("its metadata is out of date");
                     }
                     begin(request, image);
                     return PrepareResponse.newBuilder()
@@ -112,7 +113,7 @@ public final class BackupMethods {
                         request.getFull());
         if (!now.equals(basis)) {
             basis = now;
-            unfinished = new CopyRun.Unfinished(new ConcurrentHashMap<>());
+            unfinished = new BackupUpload.Unfinished(new ConcurrentHashMap<>());
         }
         present =
                 new Attempt(
@@ -130,7 +131,7 @@ public final class BackupMethods {
                         leader.leaderEpoch() == wanted.getLeaderEpoch()
                                 && leader.highWatermark().isPresent())
                 .orElseThrow(() ->
-                        new Obstacle(
+                        new BackupFailedException(
                                 "it does not know the high watermark of %s-%d, because its leadership is new or has ended, or too few replicas are in sync"
                                         .formatted(
                                                 image.topic(topicId)
@@ -148,13 +149,13 @@ public final class BackupMethods {
             long highWatermark =
                     leader.heldHighWatermark()
                             .orElseThrow(() ->
-                                    new Obstacle(
+                                    new BackupFailedException(
                                             "its leadership of "
                                                     + leader.partition()
                                                     + " has ended"));
             PartitionLog log = leader.log();
             attempt.noted.add(
-                    new LogCopy.Noted(
+                    new LogBackup.Noted(
                             log,
                             LogPin.place(log, environment.plan().compactionLimit(highWatermark)),
                             highWatermark,
@@ -182,7 +183,8 @@ public final class BackupMethods {
         Attempt attempt = advance(request.getAttempt(), Phase.RELEASED, Phase.RELEASED);
         if (attempt.copy == null) {
             attempt.copy =
-                    new CopyRun(environment, attempt.request, attempt.noted, unfinished).start();
+                    new BackupUpload(environment, attempt.request, attempt.noted, unfinished)
+                            .start();
             var _ =
                     attempt.copy.whenComplete(
                             (logs, thrown) -> attempt.noted.forEach(each -> each.pin().close()));
@@ -203,8 +205,9 @@ public final class BackupMethods {
         return present;
     }
 
-    private static Obstacle outOfTurn() {
-        return new Obstacle("it has restarted or given up the attempt, or a later one has begun");
+    private static BackupFailedException outOfTurn() {
+        return new BackupFailedException(
+                "it has restarted or given up the attempt, or a later one has begun");
     }
 
     private void expectCall(Attempt attempt) {

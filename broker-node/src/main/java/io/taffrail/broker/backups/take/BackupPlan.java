@@ -12,7 +12,7 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
 import io.taffrail.model.config.TopicDefaults;
-import io.taffrail.model.tier.Backups;
+import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.model.tier.TopicTier;
 import io.taffrail.tier.backup.BackupStore;
 import java.time.Duration;
@@ -243,14 +243,15 @@ public class BackupPlan {
                 image.tiers().of(topicId));
     }
 
-    public PointRetention.Thinning thinning() {
-        return PointRetention.Thinning.HOURLY;
+    public RecoveryPointRetention.Thinning thinning() {
+        return RecoveryPointRetention.Thinning.HOURLY;
     }
 
     /** Returns the next command that expires or thins points, if one is due (B18). */
     public Optional<BackupCommand> expiry(
-            Backups backups, UUID clusterId, BackupSettings settings, long sinceNewestMs) {
-        return new PointRetention(backups, clusterId, settings, thinning(), sinceNewestMs).next();
+            BackupMetadata backups, UUID clusterId, BackupSettings settings, long sinceNewestMs) {
+        return new RecoveryPointRetention(backups, clusterId, settings, thinning(), sinceNewestMs)
+                .next();
     }
 
     /**
@@ -262,7 +263,7 @@ public class BackupPlan {
 
     /** Returns whether no point can be taken until a restore has ended. */
     public static boolean waitsForRestore(MetadataImage image) {
-        Backups backups = image.tiers().backups();
+        BackupMetadata backups = image.tiers().backups();
         return backups.isCreating()
                 || backups.unfilled().keySet().stream()
                         .flatMap(id -> image.topic(id).stream())

@@ -3,12 +3,12 @@ package io.taffrail.broker.backups.take;
 
 import io.taffrail.api.internal.v1.BackupObjectName;
 import io.taffrail.api.internal.v1.TakePointRequest;
+import io.taffrail.broker.replication.tier.FailureStreak;
 import io.taffrail.broker.replication.tier.TierEnvironment;
-import io.taffrail.broker.replication.tier.Trouble;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.TopicEntry;
+import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.model.tier.BackupPoint;
-import io.taffrail.model.tier.Backups;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -38,11 +38,11 @@ public final class BackupRunner {
 
     private final BackupEnvironment environment;
     private final TierEnvironment node;
-    private final BackupCalls calls;
-    private final PointClock clock;
+    private final BackupServiceClient calls;
+    private final RecoveryPointClock clock;
     private final Function<Boolean, CompletableFuture<Void>> admission;
     private final Supplier<Set<BackupObjectName>> missing;
-    private final Trouble trouble;
+    private final FailureStreak trouble;
     private final List<Wish> wishes = new ArrayList<>();
     private int overruns; // of the hold, since the last point
     private int failedCopies; // since the last point
@@ -58,8 +58,8 @@ public final class BackupRunner {
      */
     public BackupRunner(
             BackupEnvironment environment,
-            BackupCalls calls,
-            PointClock clock,
+            BackupServiceClient calls,
+            RecoveryPointClock clock,
             Function<Boolean, CompletableFuture<Void>> admission,
             Supplier<Set<BackupObjectName>> missing) {
         this.environment = environment;
@@ -68,7 +68,7 @@ public final class BackupRunner {
         this.clock = clock;
         this.admission = admission;
         this.missing = missing;
-        this.trouble = new Trouble(node.clock());
+        this.trouble = new FailureStreak(node.clock());
     }
 
     /**
@@ -76,7 +76,7 @@ public final class BackupRunner {
      * is about to restore under empty ones.
      */
     public static boolean hasContents(MetadataImage image) {
-        Backups backups = image.tiers().backups();
+        BackupMetadata backups = image.tiers().backups();
         return !backups.isRehearsal()
                 && (backups.isActive()
                         || image.topicIdsByName().keySet().stream()
@@ -86,11 +86,12 @@ public final class BackupRunner {
     /** Completes with a point whose instant is after this call. */
     public CompletableFuture<BackupPoint> takePoint(TakePointRequest request) {
         if (wishes.size() >= MAX_WAITING) {
-            throw new Obstacle(MAX_WAITING + " requests already wait for the next recovery point");
+            throw new BackupFailedException(
+                    MAX_WAITING + " requests already wait for the next recovery point");
         }
         Optional<String> refusal = lastingObstacle(environment.image(), request.getNewStore());
         if (refusal.isPresent()) {
-            throw new Obstacle(refusal.get());
+            throw new BackupFailedException(refusal.get());
         }
         Wish wish = new Wish(request, new CompletableFuture<>(), node.clock().nanoTime());
         wishes.add(wish);
@@ -99,7 +100,7 @@ public final class BackupRunner {
     }
 
     private Optional<String> lastingObstacle(MetadataImage image, boolean isNewStore) {
-        Backups backups = image.tiers().backups();
+        BackupMetadata backups = image.tiers().backups();
         if (backups.isRehearsal()) {
             return Optional.of("this cluster is a rehearsal, which never writes to the store");
         }
@@ -122,7 +123,7 @@ public final class BackupRunner {
         if (!environment.isRunnerIn(image)) {
             wishes.forEach(wish ->
                     wish.point.completeExceptionally(
-                            new Obstacle(
+                            new BackupFailedException(
                                     "another broker takes the recovery points now: try again")));
             wishes.clear();
             trouble.succeeded();
@@ -162,8 +163,8 @@ public final class BackupRunner {
     private void attempt(MetadataImage image) {
         busy = true;
         List<Wish> served = List.copyOf(wishes);
-        PointAttempt attempt =
-                new PointAttempt(
+        RecoveryPointAttempt attempt =
+                new RecoveryPointAttempt(
                         environment,
                         calls,
                         clock,
@@ -180,7 +181,10 @@ public final class BackupRunner {
                                     if (thrown == null) {
                                         onTaken(point, served);
                                     } else {
-                                        onFailed(Obstacle.describe(thrown), attempt, served);
+                                        onFailed(
+                                                BackupFailedException.describe(thrown),
+                                                attempt,
+                                                served);
                                     }
                                 },
                                 node.timer());
@@ -191,10 +195,10 @@ public final class BackupRunner {
         boolean isNewStore = served.stream().anyMatch(wish -> wish.request.getNewStore());
         lastingObstacle(image, isNewStore)
                 .ifPresent(why -> {
-                    throw new Obstacle(why);
+                    throw new BackupFailedException(why);
                 });
-        var _ = PointContents.logsIn(image); // fails without a number from the controllers
-        Backups backups = image.tiers().backups();
+        var _ = RecoveryPointContents.logsIn(image); // fails without a number from the controllers
+        BackupMetadata backups = image.tiers().backups();
         return !served.isEmpty() || (backups.points().isEmpty() && !backups.keepsOrigin())
                 ? admission.apply(isNewStore)
                 : CompletableFuture.completedFuture(null);
@@ -216,7 +220,7 @@ public final class BackupRunner {
         served.forEach(wish -> wish.point.complete(point));
     }
 
-    private void onFailed(String why, PointAttempt attempt, List<Wish> served) {
+    private void onFailed(String why, RecoveryPointAttempt attempt, List<Wish> served) {
         overruns += attempt.hasOverrunHold() ? 1 : 0;
         if (attempt.hasBegunCopy()) {
             failedCopies++;
@@ -227,13 +231,13 @@ public final class BackupRunner {
         for (Wish wish : served) {
             if (node.clock().nanoTime() - wish.nanos >= PATIENCE.toNanos()) {
                 wishes.remove(wish);
-                wish.point.completeExceptionally(new Obstacle(why));
+                wish.point.completeExceptionally(new BackupFailedException(why));
             }
         }
     }
 
     /** Returns the results of the latest attempts. Any thread. */
-    public Trouble obstacle() {
+    public FailureStreak obstacle() {
         return trouble;
     }
 }

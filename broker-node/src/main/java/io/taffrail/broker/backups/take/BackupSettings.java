@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.backups.take;
 
-import io.taffrail.model.tier.PointTerms;
+import io.taffrail.model.tier.RecoveryPointRetentionTerms;
 import java.time.Duration;
 import java.util.Optional;
 
@@ -14,8 +14,8 @@ import java.util.Optional;
  */
 public record BackupSettings(Optional<Duration> interval, Duration retention, boolean hasStore) {
     /** Returns the retention that the cluster has stored, or else that of this broker. */
-    long retentionMsOf(Optional<PointTerms> terms) {
-        return terms.map(PointTerms::retentionMs).orElse(retention.toMillis());
+    long retentionMsOf(Optional<RecoveryPointRetentionTerms> terms) {
+        return terms.map(RecoveryPointRetentionTerms::retentionMs).orElse(retention.toMillis());
     }
 
     /**

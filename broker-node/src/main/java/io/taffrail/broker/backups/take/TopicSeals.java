@@ -8,9 +8,9 @@ import io.taffrail.api.TopicIdTranslator;
 import io.taffrail.api.internal.v1.BackupServiceGrpc;
 import io.taffrail.api.internal.v1.SealRequest;
 import io.taffrail.api.internal.v1.SealResponse;
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.replication.api.CommitHold;
-import io.taffrail.broker.transport.stream.AllOf;
+import io.taffrail.broker.transport.stream.CombinedFutures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
@@ -33,12 +33,12 @@ public final class TopicSeals {
 
     private final BackupEnvironment environment;
     private final CommitHold hold;
-    private final Forwarding forwarding;
+    private final RequestForwarder forwarding;
 
     /** Latest renewal of each seal at this broker, by its owner. For the timer's thread. */
     private final Table<TopicId, Long, Object> leases = HashBasedTable.create();
 
-    public TopicSeals(BackupEnvironment environment, CommitHold hold, Forwarding forwarding) {
+    public TopicSeals(BackupEnvironment environment, CommitHold hold, RequestForwarder forwarding) {
         this.environment = environment;
         this.hold = hold;
         this.forwarding = forwarding;
@@ -104,7 +104,7 @@ public final class TopicSeals {
 
     /** Completes with the live brokers that have not confirmed the request. */
     private CompletableFuture<List<Integer>> atAll(SealRequest request) {
-        return AllOf.list(
+        return CombinedFutures.list(
                         environment.image().brokers().stream()
                                 .filter(broker ->
                                         broker.active() && broker.apiAddress().isPresent())

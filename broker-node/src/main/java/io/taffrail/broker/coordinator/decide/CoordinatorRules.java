@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator.decide;
 
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorMemoryBudget;
+import io.taffrail.broker.coordinator.state.CoordinatorResult;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Decision;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.DecisionTime;
 import io.taffrail.broker.coordinator.state.GroupTable;
 import io.taffrail.broker.coordinator.state.GroupTimeouts;
-import io.taffrail.broker.coordinator.state.Moment;
-import io.taffrail.broker.coordinator.state.Room;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.List;
 
@@ -21,19 +21,19 @@ public interface CoordinatorRules {
                         GroupTable table,
                         int leaderEpoch,
                         MetadataImage metadata,
-                        Moment now,
+                        DecisionTime now,
                         GroupTimeouts timeouts) {
                     return CoordinatorState.begin(table, leaderEpoch, metadata, now, timeouts);
                 }
 
                 @Override
-                public Decision decide(
+                public CoordinatorResult decide(
                         CoordinatorState state,
-                        List<Event> events,
-                        Moment now,
+                        List<CoordinatorEvent> events,
+                        DecisionTime now,
                         GroupTimeouts timeouts,
-                        Room room) {
-                    return Coordinator.decide(state, events, now, timeouts, room);
+                        CoordinatorMemoryBudget room) {
+                    return CoordinatorDecisions.decide(state, events, now, timeouts, room);
                 }
             };
 
@@ -42,14 +42,14 @@ public interface CoordinatorRules {
             GroupTable table,
             int leaderEpoch,
             MetadataImage metadata,
-            Moment now,
+            DecisionTime now,
             GroupTimeouts timeouts);
 
     /** Decides about events that happened in this order. */
-    Decision decide(
+    CoordinatorResult decide(
             CoordinatorState state,
-            List<Event> events,
-            Moment now,
+            List<CoordinatorEvent> events,
+            DecisionTime now,
             GroupTimeouts timeouts,
-            Room room);
+            CoordinatorMemoryBudget room);
 }

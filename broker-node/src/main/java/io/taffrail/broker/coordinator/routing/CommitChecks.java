@@ -5,11 +5,11 @@ import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.StagedPartition;
 import io.taffrail.broker.coordinator.GroupTranslator;
-import io.taffrail.broker.coordinator.LogViews;
-import io.taffrail.broker.coordinator.LogViews.Lookup;
-import io.taffrail.broker.coordinator.state.LogView;
+import io.taffrail.broker.coordinator.PositionLogLookup;
+import io.taffrail.broker.coordinator.PositionLogLookup.Lookup;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Progress;
+import io.taffrail.broker.coordinator.state.PositionLogView;
 import io.taffrail.broker.state.metadata.ClusterView;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -34,16 +34,16 @@ public final class CommitChecks {
     private static final LogPosition START = new LogPosition(0, OptionalInt.empty());
 
     private final ClusterView cluster;
-    private final LogViews views;
+    private final PositionLogLookup views;
 
     /** Result for one position. */
     sealed interface Checked {
-        record Passed(Progress progress) implements Checked {}
+        record Passed(GroupPartitionPosition progress) implements Checked {}
 
         record Refused(LogFailure why) implements Checked {}
     }
 
-    public CommitChecks(ClusterView cluster, LogViews views) {
+    public CommitChecks(ClusterView cluster, PositionLogLookup views) {
         this.cluster = cluster;
         this.views = views;
     }
@@ -113,7 +113,7 @@ public final class CommitChecks {
      */
     private Checked againstMetadata(GroupPosition position, boolean verbatim, boolean confirmed) {
         boolean isOwner = position.getGrant() != 0; // then the group itself knows the partition
-        Optional<Progress> progress =
+        Optional<GroupPartitionPosition> progress =
                 isOwner
                         ? Optional.of(GroupTranslator.toModel(position))
                         : withTopicId(position).map(sent -> verbatim ? keptVerbatim(sent) : sent);
@@ -140,7 +140,7 @@ public final class CommitChecks {
      * Believes the epoch only if an unclean election has followed it, because Sarama repeats an old
      * one with every later offset.
      */
-    private Progress keptVerbatim(Progress sent) {
+    private GroupPartitionPosition keptVerbatim(GroupPartitionPosition sent) {
         LogPosition position = sent.position();
         if (position.offset() < 0) {
             return sent.keptVerbatim(START);
@@ -156,7 +156,7 @@ public final class CommitChecks {
     }
 
     /** Returns the position, or empty if this broker does not know its partition. */
-    private Optional<Progress> withTopicId(GroupPosition position) {
+    private Optional<GroupPartitionPosition> withTopicId(GroupPosition position) {
         MetadataImage image = cluster.image();
         Optional<TopicImage> topic =
                 position.getTopicId().isEmpty()
@@ -167,11 +167,12 @@ public final class CommitChecks {
                 .map(id -> GroupTranslator.toModel(position.toBuilder().setTopicId(id).build()));
     }
 
-    private Optional<LogFailure> unknownEpoch(Progress progress) {
+    private Optional<LogFailure> unknownEpoch(GroupPartitionPosition progress) {
         PartitionId partition = progress.partition();
         return cluster.image()
                 .partition(partition.topicId(), partition.partition())
-                .flatMap(entry -> LogView.unknownEpoch(progress.position(), entry.leaderEpoch()));
+                .flatMap(entry ->
+                        PositionLogView.unknownEpoch(progress.position(), entry.leaderEpoch()));
     }
 
     /**
@@ -198,12 +199,12 @@ public final class CommitChecks {
                 : Optional.empty();
     }
 
-    private static Checked againstLog(Checked checked, Map<Lookup, LogView> found) {
-        Optional<LogView> view = lookup(checked).map(found::get);
+    private static Checked againstLog(Checked checked, Map<Lookup, PositionLogView> found) {
+        Optional<PositionLogView> view = lookup(checked).map(found::get);
         if (view.isEmpty()) {
             return checked;
         }
-        Progress sent = ((Checked.Passed) checked).progress();
+        GroupPartitionPosition sent = ((Checked.Passed) checked).progress();
         Optional<LogFailure> refusal = view.get().refusal(sent.position());
         if (refusal.isEmpty()) {
             return new Checked.Passed(sent.at(view.get().withEpoch(sent.position())));

@@ -21,14 +21,14 @@ import io.taffrail.api.v1.ListGroupsResponse;
 import io.taffrail.broker.coordinator.GroupCoordinator;
 import io.taffrail.broker.coordinator.GroupTranslator;
 import io.taffrail.broker.coordinator.routing.CommitChecks.Checked;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
+import io.taffrail.broker.coordinator.state.KafkaTransactionEvent;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Progress;
-import io.taffrail.broker.coordinator.state.Reply;
-import io.taffrail.broker.coordinator.state.StageEvent;
 import io.taffrail.broker.groups.describe.GroupDescriptions;
-import io.taffrail.broker.groups.describe.ListedLags;
+import io.taffrail.broker.groups.describe.GroupListLag;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.access.NamePattern;
@@ -50,11 +50,11 @@ public final class CoordinatorAnswers {
     private static final com.google.rpc.Status OK = com.google.rpc.Status.getDefaultInstance();
 
     private final CommitChecks checks;
-    private final ListedLags lags;
+    private final GroupListLag lags;
     private final BiPredicate<String, Permission> canUse;
 
     public CoordinatorAnswers(
-            CommitChecks checks, ListedLags lags, BiPredicate<String, Permission> canUse) {
+            CommitChecks checks, GroupListLag lags, BiPredicate<String, Permission> canUse) {
         this.canUse = canUse;
         this.lags = lags;
         this.checks = checks;
@@ -126,7 +126,7 @@ public final class CoordinatorAnswers {
             GroupCoordinator coordinator, DescribeGroupRequest request) {
         return request.getConfirmed()
                 ? coordinator
-                        .ask(new StageEvent.Confirm(request.getGroupId()))
+                        .ask(new KafkaTransactionEvent.Confirm(request.getGroupId()))
                         .thenCompose(CoordinatorAnswers::orFail)
                 : CompletableFuture.completedFuture(null);
     }
@@ -184,17 +184,17 @@ public final class CoordinatorAnswers {
             Optional<String> principal) {
         return coordinator
                 .ask(
-                        new Event.Commit(
+                        new CoordinatorEvent.Commit(
                                 request.getGroupId(),
                                 passed(checked),
                                 principal,
                                 request.getAllowRewind(),
                                 request.getLease()))
                 .thenCompose(CoordinatorAnswers::orFail)
-                .thenApply(reply -> response(checked, (Reply.Committed) reply));
+                .thenApply(reply -> response(checked, (CoordinatorReply.Committed) reply));
     }
 
-    static List<Progress> passed(List<Checked> checked) {
+    static List<GroupPartitionPosition> passed(List<Checked> checked) {
         return checked.stream()
                 .flatMap(each ->
                         each instanceof Checked.Passed passed
@@ -203,7 +203,7 @@ public final class CoordinatorAnswers {
                 .toList();
     }
 
-    static CommitResponse response(List<Checked> checked, Reply.Committed reply) {
+    static CommitResponse response(List<Checked> checked, CoordinatorReply.Committed reply) {
         var decided = reply.results().iterator();
         CommitResponse.Builder response = CommitResponse.newBuilder();
         for (Checked each : checked) {
@@ -216,8 +216,8 @@ public final class CoordinatorAnswers {
         return response.build();
     }
 
-    static CompletableFuture<Reply> orFail(Reply reply) {
-        return reply instanceof Reply.Refused refused
+    static CompletableFuture<CoordinatorReply> orFail(CoordinatorReply reply) {
+        return reply instanceof CoordinatorReply.Refused refused
                 ? fail(refused.failure())
                 : CompletableFuture.completedFuture(reply);
     }
@@ -229,7 +229,7 @@ public final class CoordinatorAnswers {
         return coordinator
                 .ask(GroupTranslator.toModel(request))
                 .thenCompose(CoordinatorAnswers::orFail)
-                .thenApply(reply -> GroupTranslator.toProto((Reply.Leased) reply));
+                .thenApply(reply -> GroupTranslator.toProto((CoordinatorReply.Leased) reply));
     }
 
     // Changes by operators
@@ -238,13 +238,15 @@ public final class CoordinatorAnswers {
             GroupCoordinator coordinator, SetPositions request) {
         Map<PartitionId, LogPosition> targets = new TreeMap<>();
         for (GroupPosition position : request.getPositionsList()) {
-            Progress target = GroupTranslator.toModel(position);
+            GroupPartitionPosition target = GroupTranslator.toModel(position);
             targets.put(target.partition(), target.position());
         }
         return coordinator
-                .ask(new Event.Reset(request.getGroupId(), targets, request.getValidateOnly()))
+                .ask(
+                        new CoordinatorEvent.Reset(
+                                request.getGroupId(), targets, request.getValidateOnly()))
                 .thenCompose(CoordinatorAnswers::orFail)
-                .thenApply(reply -> previous(((Reply.Reset) reply).before()));
+                .thenApply(reply -> previous(((CoordinatorReply.Reset) reply).before()));
     }
 
     private static PreviousPositions previous(Map<PartitionId, LogPosition> before) {
@@ -261,7 +263,7 @@ public final class CoordinatorAnswers {
     private static CompletableFuture<DeleteGroupResponse> delete(
             GroupCoordinator coordinator, DeleteGroupRequest request) {
         return coordinator
-                .ask(new Event.Delete(request.getGroupId(), request.getValidateOnly()))
+                .ask(new CoordinatorEvent.Delete(request.getGroupId(), request.getValidateOnly()))
                 .thenCompose(CoordinatorAnswers::orFail)
                 .thenApply(reply -> DeleteGroupResponse.getDefaultInstance());
     }

@@ -19,9 +19,9 @@ import io.taffrail.broker.coordinator.GroupMemory;
 import io.taffrail.broker.coordinator.GroupTopic;
 import io.taffrail.broker.coordinator.RequestSizes;
 import io.taffrail.broker.replication.api.PartitionLeader;
-import io.taffrail.broker.replication.api.Partitions;
+import io.taffrail.broker.replication.api.PartitionLocator;
 import io.taffrail.broker.transport.connection.MethodDefinitions;
-import io.taffrail.broker.transport.stream.AnswersInTurn;
+import io.taffrail.broker.transport.stream.PooledCallHandler;
 import io.taffrail.broker.transport.stream.ServerStream;
 import java.util.List;
 import java.util.OptionalInt;
@@ -32,7 +32,7 @@ import java.util.function.Function;
 
 /** CoordinatorService: requests that other brokers forward to the coordinators on this one. */
 public final class CoordinatorMethods {
-    private final Partitions partitions;
+    private final PartitionLocator partitions;
     private final GroupCoordinators coordinators;
     private final CoordinatorAnswers answers;
     private final GroupMemory memory;
@@ -46,7 +46,7 @@ public final class CoordinatorMethods {
      * @param fallback runs the tasks of streams that do not belong to an event loop
      */
     public CoordinatorMethods(
-            Partitions partitions,
+            PartitionLocator partitions,
             GroupCoordinators coordinators,
             CoordinatorAnswers answers,
             GroupMemory memory,
@@ -67,12 +67,12 @@ public final class CoordinatorMethods {
                 CoordinatorServiceGrpc.getServiceDescriptor(),
                 List.of(
                         attend(),
-                        AnswersInTurn.of(
+                        PooledCallHandler.of(
                                 CoordinatorServiceGrpc.getAskInTurnMethod(),
                                 this::askInTurn,
                                 fallback,
                                 timer),
-                        AnswersInTurn.of(
+                        PooledCallHandler.of(
                                 CoordinatorServiceGrpc.getReadInTurnMethod(),
                                 this::readInTurn,
                                 fallback,
@@ -87,7 +87,8 @@ public final class CoordinatorMethods {
                 (call, headers) -> {
                     ServerStream<AttendRequest, AttendResponse> stream =
                             new ServerStream<>(call, fallback, timer);
-                    return stream.serve(new AttendStream(partitions, coordinators, stream));
+                    return stream.serve(
+                            new ForwardedMemberStream(partitions, coordinators, stream));
                 });
     }
 

@@ -20,25 +20,25 @@ import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.LeaseGroupRequest;
 import io.taffrail.api.v1.LeaseGroupResponse;
-import io.taffrail.broker.Subscription;
-import io.taffrail.broker.coordinator.Caller;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.coordinator.GroupAccess;
 import io.taffrail.broker.coordinator.GroupCoordinators;
 import io.taffrail.broker.coordinator.GroupMemory;
 import io.taffrail.broker.coordinator.GroupMemory.Lease;
-import io.taffrail.broker.coordinator.GroupRules;
+import io.taffrail.broker.coordinator.GroupRequestChecks;
 import io.taffrail.broker.coordinator.GroupTopic;
+import io.taffrail.broker.coordinator.MemberClient;
 import io.taffrail.broker.coordinator.MemberStream;
 import io.taffrail.broker.coordinator.QueueAccess;
 import io.taffrail.broker.coordinator.RequestSizes;
 import io.taffrail.broker.coordinator.WriterAccess;
 import io.taffrail.broker.groups.describe.GroupDescriptions;
-import io.taffrail.broker.records.forward.AttendLink;
 import io.taffrail.broker.records.forward.ForwardOutcome;
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.GroupCoordinatorLink;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.replication.api.PartitionLeader;
+import io.taffrail.broker.replication.api.PartitionLocator;
 import io.taffrail.broker.replication.api.PartitionLookup;
-import io.taffrail.broker.replication.api.Partitions;
 import io.taffrail.broker.state.metadata.ClusterView;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -58,11 +58,11 @@ public final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess
 
     private final GroupTopic topic;
     private final ClusterView cluster;
-    private final Partitions partitions;
+    private final PartitionLocator partitions;
     private final GroupCoordinators coordinators;
     private final CoordinatorAnswers answers;
     private final GroupMemory memory;
-    private final Forwarding forwarding;
+    private final RequestForwarder forwarding;
     private final Supplier<UUID> newId;
 
     /**
@@ -74,11 +74,11 @@ public final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess
     public GroupRouter(
             GroupTopic topic,
             ClusterView cluster,
-            Partitions partitions,
+            PartitionLocator partitions,
             GroupCoordinators coordinators,
             CoordinatorAnswers answers,
             GroupMemory memory,
-            Forwarding forwarding,
+            RequestForwarder forwarding,
             Supplier<UUID> newId) {
         this.topic = topic;
         this.cluster = cluster;
@@ -93,13 +93,15 @@ public final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess
     // Members
 
     @Override
-    public MemberLink join(JoinRequest first, Caller caller, Listener member, Executor callbacks) {
-        Listener listener = new UnknownTopics(member, first.getOpen().getTopicsList(), cluster);
-        RoutedLink link = new RoutedLink();
+    public MemberLink join(
+            JoinRequest first, MemberClient caller, Listener member, Executor callbacks) {
+        Listener listener =
+                new UnknownTopicsListener(member, first.getOpen().getTopicsList(), cluster);
+        BufferingMemberLink link = new BufferingMemberLink();
         int partition = GroupTopic.partitionOf(first.getOpen().getGroupId());
         Lease lease;
         try {
-            GroupRules.checkFirst(first);
+            GroupRequestChecks.checkFirst(first);
             lease =
                     memory.admit(partition, RequestSizes.of(first))
                             .orElseThrow(() -> new RefusedException(memory.busy()));
@@ -135,7 +137,7 @@ public final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess
             return first;
         }
         JoinRequest.Builder request = first.toBuilder();
-        request.getOpenBuilder().setMemberId(GroupRules.generatedMemberId(newId.get()));
+        request.getOpenBuilder().setMemberId(GroupRequestChecks.generatedMemberId(newId.get()));
         return request.build();
     }
 
@@ -144,7 +146,7 @@ public final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess
             PartitionLookup found,
             JoinRequest request,
             Lease lease,
-            Caller caller,
+            MemberClient caller,
             Listener listener,
             Executor callbacks) {
         return found.match(
@@ -166,7 +168,7 @@ public final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess
             PartitionLookup.Elsewhere leader,
             JoinRequest request,
             Lease lease,
-            Caller caller,
+            MemberClient caller,
             Listener listener,
             Executor callbacks) {
         AttendRequest first =
@@ -184,7 +186,7 @@ public final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess
         return CompletableFuture.failedFuture(StatusTranslator.toException(failure));
     }
 
-    private record RemoteLink(AttendLink link, Lease lease) implements MemberLink {
+    private record RemoteLink(GroupCoordinatorLink link, Lease lease) implements MemberLink {
         @Override
         public boolean isReady() {
             return link.isReady();
@@ -214,7 +216,8 @@ public final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess
         }
     }
 
-    private record RemoteListener(Listener listener, Lease lease) implements AttendLink.Listener {
+    private record RemoteListener(Listener listener, Lease lease)
+            implements GroupCoordinatorLink.Listener {
         @Override
         public void onResponse(JoinResponse response) {
             lease.end();
@@ -255,7 +258,7 @@ public final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess
     public CompletableFuture<CommitResponse> commit(
             CommitRequest request, Optional<String> principal) {
         try {
-            GroupRules.check(request);
+            GroupRequestChecks.check(request);
         } catch (RefusedException e) {
             return CompletableFuture.failedFuture(StatusTranslator.toException(e.failure()));
         }
@@ -273,7 +276,7 @@ public final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess
     /** Takes, renews or returns a lease. Fails with a {@link StatusRuntimeException}. */
     public CompletableFuture<LeaseGroupResponse> lease(LeaseGroupRequest request) {
         try {
-            GroupRules.check(request);
+            GroupRequestChecks.check(request);
         } catch (RefusedException e) {
             return CompletableFuture.failedFuture(StatusTranslator.toException(e.failure()));
         }
@@ -335,7 +338,7 @@ public final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess
     public CompletableFuture<AskCoordinatorResponse> askAbout(
             String groupId, AskCoordinatorRequest request) {
         try {
-            GroupRules.checkGroupId(groupId, "group_id");
+            GroupRequestChecks.checkGroupId(groupId, "group_id");
         } catch (RefusedException e) {
             return CompletableFuture.failedFuture(StatusTranslator.toException(e.failure()));
         }
@@ -385,7 +388,7 @@ public final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess
         if (!request.hasQueue()) {
             return sent;
         }
-        Subscription watch =
+        ListenerRegistration watch =
                 forwarding.whenOver(
                         leader,
                         why ->

@@ -17,16 +17,16 @@ import io.taffrail.api.v1.WriterDescription;
 import io.taffrail.broker.coordinator.GroupCoordinator;
 import io.taffrail.broker.coordinator.WriterLists;
 import io.taffrail.broker.coordinator.routing.CommitChecks.Checked;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Event;
-import io.taffrail.broker.coordinator.state.Move;
-import io.taffrail.broker.coordinator.state.Reply;
-import io.taffrail.broker.coordinator.state.Share;
+import io.taffrail.broker.coordinator.state.TransactionOffset;
+import io.taffrail.broker.coordinator.state.TransactionPart;
 import io.taffrail.broker.coordinator.state.WriterEntry;
+import io.taffrail.broker.coordinator.state.WriterOptions;
 import io.taffrail.broker.coordinator.state.WriterTable;
-import io.taffrail.broker.coordinator.state.WriterTerms;
-import io.taffrail.broker.transactions.parts.ShareTranslator;
-import io.taffrail.broker.transactions.writers.WriterNames;
+import io.taffrail.broker.transactions.parts.TransactionPartTranslator;
+import io.taffrail.broker.transactions.writers.WriterFencingDecisions;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.Permission;
@@ -64,11 +64,11 @@ final class WriterAnswers {
                     LogFailure.of(
                             LogError.ACCESS_DENIED, "another principal has opened this writer"));
         }
-        StagedAnswers staged = new StagedAnswers(coordinator, checks, writer);
+        KafkaTransactionAnswers staged = new KafkaTransactionAnswers(coordinator, checks, writer);
         return switch (request.getRequestCase()) {
             case OPEN ->
                     releaseAndOpen(
-                            new Event.OpenWriter(
+                            new CoordinatorEvent.OpenWriter(
                                     writer.getProducerId(),
                                     terms(request.getOpen(), principal),
                                     request.getMayAlter(),
@@ -82,13 +82,13 @@ final class WriterAnswers {
                                     decide(writer, request.getDecide(), checked, principal));
             case CLOSE ->
                     ask(
-                            new Event.CloseWriter(
+                            new CoordinatorEvent.CloseWriter(
                                     writer.getGroupId(),
                                     writer.getProducerId(),
                                     request.getClose()));
             case RESOLVE ->
                     ask(
-                            new Event.Resolve(
+                            new CoordinatorEvent.Resolve(
                                     request.getResolve().getSharesList().stream()
                                             .map(WriterAnswers::question)
                                             .toList()));
@@ -113,8 +113,8 @@ final class WriterAnswers {
     }
 
     /** Frees an abandoned name first (T2). If that is refused, the opening has the answer. */
-    private CompletableFuture<WriterResponse> releaseAndOpen(Event.OpenWriter event) {
-        return WriterNames.release(coordinator.reads().writers(), event, canUse)
+    private CompletableFuture<WriterResponse> releaseAndOpen(CoordinatorEvent.OpenWriter event) {
+        return WriterFencingDecisions.release(coordinator.reads().writers(), event, canUse)
                 .map(close -> coordinator.ask(close).thenCompose(closed -> open(event)))
                 .orElseGet(() -> open(event));
     }
@@ -123,8 +123,8 @@ final class WriterAnswers {
      * Opens a writer. A new instance reads its state next, so it waits for the former one's commits
      * (T2).
      */
-    private CompletableFuture<WriterResponse> open(Event.OpenWriter event) {
-        WriterTerms terms = event.terms();
+    private CompletableFuture<WriterResponse> open(CoordinatorEvent.OpenWriter event) {
+        WriterOptions terms = event.terms();
         if (terms.name().isEmpty() || (terms.replaces() != 0 && !event.isStaged())) {
             return ask(event);
         }
@@ -136,33 +136,33 @@ final class WriterAnswers {
                                 .thenApply(marked -> opened));
     }
 
-    private CompletableFuture<WriterResponse> ask(Event event) {
+    private CompletableFuture<WriterResponse> ask(CoordinatorEvent event) {
         return coordinator
                 .ask(event)
                 .thenCompose(CoordinatorAnswers::orFail)
                 .thenApply(WriterAnswers::response);
     }
 
-    private static WriterResponse response(Reply reply) {
+    private static WriterResponse response(CoordinatorReply reply) {
         WriterResponse.Builder response = WriterResponse.newBuilder();
-        if (reply instanceof Reply.Closed closed) {
+        if (reply instanceof CoordinatorReply.Closed closed) {
             response.setCommittedCount(closed.committedCount());
-        } else if (reply instanceof Reply.Succeeded) {
+        } else if (reply instanceof CoordinatorReply.Succeeded) {
             response.setNameWasHeld(true);
-        } else if (reply instanceof Reply.OpenedBefore opened) {
+        } else if (reply instanceof CoordinatorReply.OpenedBefore opened) {
             response.setOpenedBefore(opened.writerId());
-        } else if (reply instanceof Reply.Resolved resolved) {
+        } else if (reply instanceof CoordinatorReply.Resolved resolved) {
             resolved.decided()
                     .forEach(each ->
                             response.addDecidedBuilder()
                                     .setProducerId(each.writerId())
-                                    .setShare(ShareTranslator.toProto(each.share())));
+                                    .setShare(TransactionPartTranslator.toProto(each.share())));
         }
         return response.build();
     }
 
-    private static WriterTerms terms(OpenWriterRequest open, Optional<String> principal) {
-        return new WriterTerms(
+    private static WriterOptions terms(OpenWriterRequest open, Optional<String> principal) {
+        return new WriterOptions(
                 open.getGroupId(),
                 open.getName(),
                 open.getReplaces(),
@@ -172,9 +172,9 @@ final class WriterAnswers {
                 open.getName().isEmpty() ? 0 : open.getInstanceId());
     }
 
-    private static Event.Resolve.Question question(OpenShare open) {
-        Share share = ShareTranslator.toModel(open.getShare());
-        return new Event.Resolve.Question(
+    private static CoordinatorEvent.Resolve.Question question(OpenShare open) {
+        TransactionPart share = TransactionPartTranslator.toModel(open.getShare());
+        return new CoordinatorEvent.Resolve.Question(
                 open.getProducerId(), share.number(), share.partition(), open.getAgeMs());
     }
 
@@ -187,12 +187,12 @@ final class WriterAnswers {
                 request.hasFailure()
                         ? Optional.of(failureOf(request.getFailure()))
                         : Optional.empty();
-        List<Move> moves = new ArrayList<>();
+        List<TransactionOffset> moves = new ArrayList<>();
         for (int i = 0; i < checked.size(); i++) {
             GroupPosition sent = request.getPositions(i);
             if (checked.get(i) instanceof Checked.Passed passed) {
                 moves.add(
-                        new Move(
+                        new TransactionOffset(
                                 passed.progress(),
                                 sent.getFromOffset(),
                                 Math.max(sent.getFromOffset(), sent.getGapEndOffset())));
@@ -204,10 +204,10 @@ final class WriterAnswers {
             }
             failure = failure.or(() -> Optional.of(why));
         }
-        List<Share> shares =
-                request.getSharesList().stream().map(ShareTranslator::toModel).toList();
+        List<TransactionPart> shares =
+                request.getSharesList().stream().map(TransactionPartTranslator::toModel).toList();
         return ask(
-                new Event.Transact(
+                new CoordinatorEvent.Transact(
                         writer.getGroupId(),
                         writer.getProducerId(),
                         request.getNumber(),
@@ -254,7 +254,8 @@ final class WriterAnswers {
             long id, WriterEntry writer, Optional<MetadataImage> image) {
         WriterDescription.Builder description = WriterDescription.newBuilder();
         writer.stage()
-                .ifPresent(stage -> description.setStaged(StagedAnswers.describe(stage, image)));
+                .ifPresent(stage ->
+                        description.setStaged(KafkaTransactionAnswers.describe(stage, image)));
         return description
                 .setWriter(identity(id, writer))
                 .setName(writer.terms().name())

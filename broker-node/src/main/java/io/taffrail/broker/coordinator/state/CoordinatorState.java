@@ -24,15 +24,15 @@ import org.pcollections.PMap;
  */
 public record CoordinatorState(
         GroupTable table,
-        PMap<String, Roster> rosters,
-        PMap<String, Renewal> renewals,
+        PMap<String, GroupRoster> rosters,
+        PMap<String, GroupLeaseRenewal> renewals,
         long memberBytes,
-        PMap<Long, Seat> seats,
+        PMap<Long, StreamOwner> seats,
         MetadataImage metadata,
         long lastGrant,
         long cleanUpMs) {
     /** Member that a stream belongs to. */
-    public record Seat(String groupId, String memberId) {}
+    public record StreamOwner(String groupId, String memberId) {}
 
     /**
      * Returns the state in which a new coordinator begins. Every owner may still run, so it is
@@ -44,13 +44,13 @@ public record CoordinatorState(
             GroupTable table,
             int leaderEpoch,
             MetadataImage metadata,
-            Moment now,
+            DecisionTime now,
             GroupTimeouts timeouts) {
-        PMap<String, Roster> rosters = HashTreePMap.empty();
-        PMap<String, Renewal> renewals = HashTreePMap.empty();
+        PMap<String, GroupRoster> rosters = HashTreePMap.empty();
+        PMap<String, GroupLeaseRenewal> renewals = HashTreePMap.empty();
         for (String groupId : table.groupIds()) {
             if (table.group(groupId).filter(GroupEntry::isSupported).isPresent()) {
-                Roster roster = missingOwners(table, groupId, metadata, now, timeouts);
+                GroupRoster roster = missingOwners(table, groupId, metadata, now, timeouts);
                 if (!roster.members().isEmpty()) {
                     rosters = rosters.plus(groupId, roster);
                 }
@@ -59,7 +59,7 @@ public record CoordinatorState(
                     renewals =
                             renewals.plus(
                                     groupId,
-                                    Renewal.of(
+                                    GroupLeaseRenewal.of(
                                             LeaseReport.unknown(lease.get()),
                                             now,
                                             lease.get().timeoutMs(timeouts)));
@@ -70,8 +70,8 @@ public record CoordinatorState(
                 table,
                 rosters,
                 renewals,
-                rosters.values().stream().mapToLong(Roster::bytes).sum()
-                        + renewals.values().stream().mapToLong(Renewal::bytes).sum(),
+                rosters.values().stream().mapToLong(GroupRoster::bytes).sum()
+                        + renewals.values().stream().mapToLong(GroupLeaseRenewal::bytes).sum(),
                 HashTreePMap.empty(),
                 metadata,
                 // Higher if a coordinator of this epoch has failed, and begins again
@@ -88,7 +88,7 @@ public record CoordinatorState(
     public CoordinatorState continuingAfter(long grant) {
         long last = Math.max(lastGrant, grant);
         for (String groupId : table.groupIds()) {
-            for (Claim claim : table.claims(groupId).values()) {
+            for (GroupPartitionEntry claim : table.claims(groupId).values()) {
                 last = Math.max(last, claim.grant());
             }
         }
@@ -96,11 +96,11 @@ public record CoordinatorState(
                 table, rosters, renewals, memberBytes, seats, metadata, last, cleanUpMs);
     }
 
-    private static Roster missingOwners(
+    private static GroupRoster missingOwners(
             GroupTable table,
             String groupId,
             MetadataImage metadata,
-            Moment now,
+            DecisionTime now,
             GroupTimeouts timeouts) {
         TreeMap<String, SortedSet<String>> topics = new TreeMap<>();
         Map<String, Optional<String>> principals = new HashMap<>();
@@ -114,26 +114,27 @@ public record CoordinatorState(
                         .ifPresent(topic -> read.add(topic.topic().name()));
             }
         }
-        Roster roster = Roster.EMPTY;
+        GroupRoster roster = GroupRoster.EMPTY;
         for (var owner : topics.entrySet()) {
             roster =
                     roster.with(
-                            Member.missing(
+                            GroupMemberSession.missing(
                                     owner.getKey(),
-                                    Terms.unknown(owner.getValue(), principals.get(owner.getKey())),
+                                    MemberJoinOptions.unknown(
+                                            owner.getValue(), principals.get(owner.getKey())),
                                     now.ms() + timeouts.sessionMs()));
         }
         return roster;
     }
 
     /** Returns the members of a group. */
-    public Roster roster(String groupId) {
-        return rosters.getOrDefault(groupId, Roster.EMPTY);
+    public GroupRoster roster(String groupId) {
+        return rosters.getOrDefault(groupId, GroupRoster.EMPTY);
     }
 
     /** Returns the holder's view of a group, or empty if it is not leased. */
     public Optional<LeaseReport> report(String groupId) {
-        return Optional.ofNullable(renewals.get(groupId)).map(Renewal::report);
+        return Optional.ofNullable(renewals.get(groupId)).map(GroupLeaseRenewal::report);
     }
 
     /** Returns the number of a group's members, which its holder reports if it is leased. */
@@ -145,10 +146,10 @@ public record CoordinatorState(
 
     /** Returns whether members want partitions for whose positions there was no room (G18). */
     public boolean waitsForRoom(String groupId) {
-        Roster roster = roster(groupId);
+        GroupRoster roster = roster(groupId);
         return roster.seeking().isEmpty()
                 && roster.all().stream()
-                        .filter(Member::connected)
+                        .filter(GroupMemberSession::connected)
                         .flatMap(member -> member.terms().topics().stream())
                         .distinct()
                         .flatMap(name -> metadata.topic(name).stream())

@@ -23,7 +23,7 @@ public record GroupEntry(
         List<String> knownTopics,
         PSortedMap<String, Long> unreadSinceMs,
         Optional<GroupLease> lease,
-        GroupPast past,
+        GroupHistoryEntry past,
         UnknownFields unknown) {
     /** Kind whose partitions have one owner at a time. */
     public static final int CONSUMER = 1;
@@ -35,7 +35,7 @@ public record GroupEntry(
                 List.of(),
                 TreePMap.empty(),
                 Optional.empty(),
-                GroupPast.NONE,
+                GroupHistoryEntry.NONE,
                 UnknownFields.NONE);
     }
 
@@ -83,7 +83,7 @@ public record GroupEntry(
                 unknown);
     }
 
-    public GroupEntry with(GroupPast changed) {
+    public GroupEntry with(GroupHistoryEntry changed) {
         return new GroupEntry(
                 kind, idleSinceMs, knownTopics, unreadSinceMs, lease, changed, unknown);
     }

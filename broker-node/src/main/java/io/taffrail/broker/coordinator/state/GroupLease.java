@@ -10,7 +10,7 @@ package io.taffrail.broker.coordinator.state;
  *     group
  */
 public record GroupLease(
-        long number, String holder, String protocol, Handover handover, boolean isLeft) {
+        long number, String holder, String protocol, GroupLeaseHandover handover, boolean isLeft) {
 
     public int handoverBytes() {
         return handover.state().length();

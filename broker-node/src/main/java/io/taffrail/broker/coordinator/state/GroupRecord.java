@@ -13,7 +13,7 @@ public sealed interface GroupRecord {
 
     record OfGroup(String groupId, Optional<GroupEntry> value) implements GroupRecord {}
 
-    record OfPartition(String groupId, PartitionId partition, Optional<Claim> value)
+    record OfPartition(String groupId, PartitionId partition, Optional<GroupPartitionEntry> value)
             implements GroupRecord {}
 
     record OfWriter(long writerId, Optional<WriterEntry> value) implements GroupRecord {
@@ -29,7 +29,7 @@ public sealed interface GroupRecord {
         }
     }
 
-    record OfPending(String groupId, long writerId, Optional<Pending> value)
+    record OfPending(String groupId, long writerId, Optional<PendingOffsets> value)
             implements GroupRecord {
         @Override
         public Object key() {

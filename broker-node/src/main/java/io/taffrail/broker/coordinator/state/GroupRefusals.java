@@ -22,7 +22,7 @@ public final class GroupRefusals {
     }
 
     /** Returns why a client can neither use nor create a group, if that is so. */
-    public static Optional<LogFailure> unusable(Draft draft, String groupId) {
+    public static Optional<LogFailure> unusable(CoordinatorResultBuilder draft, String groupId) {
         Optional<GroupEntry> group = draft.table().group(groupId);
         if (group.isPresent()) {
             return group.get().isSupported() ? Optional.empty() : Optional.of(wrongKind(groupId));

@@ -21,19 +21,20 @@ public final class GroupTable {
             new GroupTable(
                     TreePMap.empty(),
                     WriterTable.EMPTY,
-                    PendingTable.EMPTY,
+                    PendingOffsetTable.EMPTY,
                     PositionCounts.NONE,
                     0,
                     0);
 
     private final PSortedMap<String, Group> groups;
     private final WriterTable writers;
-    private final PendingTable pending;
+    private final PendingOffsetTable pending;
     private final PositionCounts counts;
     private final long highestGrant;
     private final long bytes;
 
-    private record Group(Optional<GroupEntry> entry, PSortedMap<PartitionId, Claim> claims) {
+    private record Group(
+            Optional<GroupEntry> entry, PSortedMap<PartitionId, GroupPartitionEntry> claims) {
         static final Group NONE = new Group(Optional.empty(), TreePMap.empty());
 
         boolean isEmpty() {
@@ -48,7 +49,7 @@ public final class GroupTable {
     private GroupTable(
             PSortedMap<String, Group> groups,
             WriterTable writers,
-            PendingTable pending,
+            PendingOffsetTable pending,
             PositionCounts counts,
             long highestGrant,
             long bytes) {
@@ -72,7 +73,9 @@ public final class GroupTable {
                     writers,
                     pending.apply(staged),
                     counts,
-                    Math.max(highestGrant, staged.value().map(Pending::highestGrant).orElse(0L)),
+                    Math.max(
+                            highestGrant,
+                            staged.value().map(PendingOffsets::highestGrant).orElse(0L)),
                     bytes);
         }
         Group before = groups.getOrDefault(record.groupId(), Group.NONE);
@@ -80,7 +83,7 @@ public final class GroupTable {
         long growth;
         long highest = highestGrant;
         if (record instanceof GroupRecord.OfPartition claim) {
-            highest = Math.max(highest, claim.value().map(Claim::grant).orElse(0L));
+            highest = Math.max(highest, claim.value().map(GroupPartitionEntry::grant).orElse(0L));
             after =
                     new Group(
                             before.entry,
@@ -125,7 +128,7 @@ public final class GroupTable {
         }
         long held =
                 after.claims.values().stream()
-                        .mapToLong(each -> Sizes.ofClaim(each.metadata()))
+                        .mapToLong(each -> GroupHeapSizes.ofClaim(each.metadata()))
                         .sum();
         return counts.plus(before.creator(), -held).plus(after.creator(), held);
     }
@@ -134,14 +137,14 @@ public final class GroupTable {
         return counts;
     }
 
-    private static long size(Optional<Claim> claim) {
-        return claim.isPresent() ? Sizes.ofClaim(claim.get().metadata()) : 0;
+    private static long size(Optional<GroupPartitionEntry> claim) {
+        return claim.isPresent() ? GroupHeapSizes.ofClaim(claim.get().metadata()) : 0;
     }
 
     private static long size(String groupId, Optional<GroupEntry> entry) {
         return entry.isPresent()
-                ? Sizes.ofGroup(groupId, entry.get().knownTopics())
-                        + Sizes.ofPast(entry.get().past())
+                ? GroupHeapSizes.ofGroup(groupId, entry.get().knownTopics())
+                        + GroupHeapSizes.ofPast(entry.get().past())
                         + entry.get().lease().map(GroupLease::handoverBytes).orElse(0)
                 : 0;
     }
@@ -151,7 +154,7 @@ public final class GroupTable {
         return bytes + writers.bytes() + pending.bytes();
     }
 
-    public PendingTable pending() {
+    public PendingOffsetTable pending() {
         return pending;
     }
 
@@ -172,7 +175,7 @@ public final class GroupTable {
     }
 
     /** Returns the partitions of a group, or none if the group does not exist. */
-    public SortedMap<PartitionId, Claim> claims(String groupId) {
+    public SortedMap<PartitionId, GroupPartitionEntry> claims(String groupId) {
         Group group = groups.getOrDefault(groupId, Group.NONE);
         return group.entry.isPresent() ? group.claims : TreePMap.empty();
     }
@@ -204,7 +207,7 @@ public final class GroupTable {
                         .isPresent();
     }
 
-    public Optional<Claim> claim(String groupId, PartitionId partition) {
+    public Optional<GroupPartitionEntry> claim(String groupId, PartitionId partition) {
         return Optional.ofNullable(claims(groupId).get(partition));
     }
 

@@ -9,7 +9,7 @@ public record StartQuery(
         String groupId, TopicId topicId, List<Integer> partitions, GroupStart start) {
     /** Returns the memory that is set aside for the positions until the leaders answer (G18). */
     public long bytes() {
-        return (long) partitions.size() * Sizes.CLAIM;
+        return (long) partitions.size() * GroupHeapSizes.CLAIM;
     }
 
     public List<PartitionId> ids() {

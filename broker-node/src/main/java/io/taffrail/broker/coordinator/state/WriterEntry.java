@@ -13,21 +13,21 @@ import java.util.stream.Stream;
  * @param digest hash of the request that committed last (T4)
  * @param closedCause why it commits nothing more, or empty while it is open
  * @param usedTimeMs time at which it was opened, last committed, or was closed, plus later {@code
- *     Downtime}
+ *     CoordinatorDowntimeDecisions}
  * @param unmarked committed shares whose markers are not confirmed yet (T7)
  * @param stage present for a staged writer
  */
 public record WriterEntry(
-        WriterTerms terms,
+        WriterOptions terms,
         int committedCount,
         String digest,
         Optional<String> closedCause,
         long usedTimeMs,
-        List<Share> unmarked,
-        Optional<Stage> stage,
+        List<TransactionPart> unmarked,
+        Optional<KafkaTransaction> stage,
         UnknownFields unknown) {
 
-    public static WriterEntry opened(WriterTerms terms, long nowMs) {
+    public static WriterEntry opened(WriterOptions terms, long nowMs) {
         return new WriterEntry(
                 terms,
                 0,
@@ -50,10 +50,10 @@ public record WriterEntry(
 
     /** Returns whether no partition or group waits for a marker. */
     public boolean isSettled() {
-        return unmarked.isEmpty() && stage.filter(Stage::isEnding).isEmpty();
+        return unmarked.isEmpty() && stage.filter(KafkaTransaction::isEnding).isEmpty();
     }
 
-    public WriterEntry at(Stage next, long nowMs) {
+    public WriterEntry at(KafkaTransaction next, long nowMs) {
         boolean commits = next.isEnding() && next.committed();
         return new WriterEntry(
                 terms,
@@ -66,7 +66,7 @@ public record WriterEntry(
                 unknown);
     }
 
-    public WriterEntry withoutOwed(Predicate<Stage.Participant> marked) {
+    public WriterEntry withoutOwed(Predicate<KafkaTransaction.Participant> marked) {
         return new WriterEntry(
                 terms,
                 committedCount,
@@ -87,7 +87,7 @@ public record WriterEntry(
                         Optional.of(cause),
                         nowMs,
                         unmarked,
-                        stage.map(Stage::closed),
+                        stage.map(KafkaTransaction::closed),
                         unknown)
                 : this;
     }
@@ -104,7 +104,7 @@ public record WriterEntry(
                 unknown);
     }
 
-    public long unusedMs(Moment now) {
+    public long unusedMs(DecisionTime now) {
         return now.soundWallMs().orElse(usedTimeMs) - usedTimeMs;
     }
 
@@ -125,14 +125,14 @@ public record WriterEntry(
                 unknown);
     }
 
-    public WriterEntry committed(String requestDigest, List<Share> shares, long nowMs) {
-        List<Share> all = Stream.concat(unmarked.stream(), shares.stream()).toList();
+    public WriterEntry committed(String requestDigest, List<TransactionPart> shares, long nowMs) {
+        List<TransactionPart> all = Stream.concat(unmarked.stream(), shares.stream()).toList();
         return new WriterEntry(
                 terms, committedCount + 1, requestDigest, closedCause, nowMs, all, stage, unknown);
     }
 
-    public WriterEntry without(Predicate<Share> marked) {
-        List<Share> left = unmarked.stream().filter(marked.negate()).toList();
+    public WriterEntry without(Predicate<TransactionPart> marked) {
+        List<TransactionPart> left = unmarked.stream().filter(marked.negate()).toList();
         return new WriterEntry(
                 terms, committedCount, digest, closedCause, usedTimeMs, left, stage, unknown);
     }

@@ -56,15 +56,15 @@ public final class WriterTable {
                 after.isPresent() ? byId.plus(id, after.get()) : byId.minus(id),
                 from.equals(to) ? indexes : moved(id, from, to),
                 bytes
-                        + after.map(Sizes::ofWriter).orElse(0L)
-                        - before.map(Sizes::ofWriter).orElse(0L),
+                        + after.map(GroupHeapSizes::ofWriter).orElse(0L)
+                        - before.map(GroupHeapSizes::ofWriter).orElse(0L),
                 unmarkedCount
                         + after.map(writer -> writer.unmarked().size()).orElse(0)
                         - before.map(writer -> writer.unmarked().size()).orElse(0));
     }
 
     private static List<Index> indexesOf(WriterEntry writer) {
-        WriterTerms terms = writer.terms();
+        WriterOptions terms = writer.terms();
         List<Index> keys = new ArrayList<>(List.of(new OfGroup(terms.groupId())));
         if (!terms.name().isEmpty()) {
             keys.add(new OfName(terms.groupId(), terms.name()));

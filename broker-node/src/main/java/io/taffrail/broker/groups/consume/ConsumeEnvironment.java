@@ -18,7 +18,7 @@ public record ConsumeEnvironment(
         GroupAccess groups,
         FetchMethods fetch,
         ClusterView cluster,
-        Reachability reachability,
+        LeaderReachability reachability,
         Executor fallback,
         ScheduledExecutorService timer,
         Clock clock) {}

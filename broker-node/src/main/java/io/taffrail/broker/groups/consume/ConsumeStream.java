@@ -10,9 +10,9 @@ import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.ConsumeRequest;
 import io.taffrail.api.v1.ConsumeResponse;
 import io.taffrail.api.v1.Joined;
-import io.taffrail.broker.Subscription;
-import io.taffrail.broker.coordinator.Caller;
-import io.taffrail.broker.transport.connection.Redirects;
+import io.taffrail.broker.ListenerRegistration;
+import io.taffrail.broker.coordinator.MemberClient;
+import io.taffrail.broker.transport.connection.ClientRedirects;
 import io.taffrail.broker.transport.connection.StreamLifetime;
 import io.taffrail.broker.transport.stream.ServerStream;
 import io.taffrail.broker.transport.stream.StreamFailure;
@@ -29,11 +29,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Consume call of a client. A {@link PartitionSource} names its partitions, and {@link Deliveries}
- * reads them.
+ * Consume call of a client. A {@link PartitionSource} names its partitions, and {@link
+ * ConsumeRecordSender} reads them.
  */
 final class ConsumeStream
-        implements StreamHandler<ConsumeRequest>, PartitionSource.Owner, Deliveries.Gate {
+        implements StreamHandler<ConsumeRequest>, PartitionSource.Owner, ConsumeRecordSender.Gate {
     private static final Logger LOG = LoggerFactory.getLogger(ConsumeStream.class);
 
     /** Half of the longest silence, so that a client gets four responses in a session timeout. */
@@ -47,17 +47,17 @@ final class ConsumeStream
      *
      * @param redirects whether the client should continue at another broker
      */
-    private record Ending(LogFailure why, Drain drain, boolean redirects) {}
+    private record Ending(LogFailure why, ConsumeStreamDrain drain, boolean redirects) {}
 
     private final ConsumeEnvironment environment;
     private final ServerStream<ConsumeRequest, StreamResponse> stream;
-    private final Caller caller;
+    private final MemberClient caller;
     private final StreamLifetime lifetime;
     private final Runnable redirect;
-    private Subscription stopping = () -> {};
+    private ListenerRegistration stopping = () -> {};
     private PartitionSource source; // null until the first request
-    private Window window; // null until the first request
-    private Deliveries deliveries; // null until the first request
+    private ConsumeWindow window; // null until the first request
+    private ConsumeRecordSender deliveries; // null until the first request
     private Optional<Ending> ending = Optional.empty();
     private long openedNanos;
     private boolean leaving;
@@ -71,9 +71,9 @@ final class ConsumeStream
             ServerCall<?, ?> call) {
         this.environment = environment;
         this.stream = stream;
-        this.caller = Caller.of(call);
+        this.caller = MemberClient.of(call);
         this.lifetime = StreamLifetime.of(call);
-        this.redirect = Redirects.of(call);
+        this.redirect = ClientRedirects.of(call);
     }
 
     /** Starts to serve a call. */
@@ -119,14 +119,15 @@ final class ConsumeStream
             throw RefusedException.invalidArgument("open", "must be set in the first request");
         }
         ConsumeOpen open = request.getOpen();
-        ConsumeTerms terms = ConsumeTerms.of(open);
+        ConsumeOptions terms = ConsumeOptions.of(open);
         source =
                 open.hasReader()
-                        ? new WholeTopic(environment, stream, open.getReader(), this)
-                        : new GroupMember(environment, stream, open.getMembership(), caller, this);
+                        ? new TopicPartitionSource(environment, stream, open.getReader(), this)
+                        : new ConsumeGroupMember(
+                                environment, stream, open.getMembership(), caller, this);
         openedNanos = nowNanos();
-        window = new Window(terms);
-        deliveries = new Deliveries(environment, stream, terms, window, this);
+        window = new ConsumeWindow(terms);
+        deliveries = new ConsumeRecordSender(environment, stream, terms, window, this);
         stream.sendHeaders();
         stream.startTicking(TICK);
         source.start().forEach(this::read);
@@ -254,7 +255,7 @@ final class ConsumeStream
         return unreadBytes < MAX_UNREAD_BYTES || stream.isReady();
     }
 
-    private boolean isDrained(Drain drain) {
+    private boolean isDrained(ConsumeStreamDrain drain) {
         return !leaving && ((window.isEmpty() && source.isStored()) || drain.isOverdue(nowNanos()));
     }
 
@@ -289,9 +290,9 @@ final class ConsumeStream
         Optional<String> obstacle =
                 environment.reachability().findObstacle(deliveries.partitions());
         if (obstacle.isPresent()
-                && nowNanos() - openedNanos >= Reachability.SILENCE.toNanos()
+                && nowNanos() - openedNanos >= LeaderReachability.SILENCE.toNanos()
                 && ending.filter(Ending::redirects).isEmpty()) {
-            Drain drain = Drain.urgent(window, nowNanos());
+            ConsumeStreamDrain drain = ConsumeStreamDrain.urgent(window, nowNanos());
             ending = Optional.of(new Ending(cutOff(obstacle.get()), drain, true));
         }
     }
@@ -316,7 +317,9 @@ final class ConsumeStream
         stopping.close();
         stopping = lifetime.whenStopping(stop -> stream.later(() -> end(stop, false)));
         if (ending.isEmpty()) {
-            ending = Optional.of(new Ending(why, Drain.patient(window, nowNanos()), false));
+            ending =
+                    Optional.of(
+                            new Ending(why, ConsumeStreamDrain.patient(window, nowNanos()), false));
         }
     }
 

@@ -14,7 +14,7 @@ import java.util.OptionalLong;
  * Source of the partitions that a Consume stream reads, and receiver of the client's progress: a
  * group, or one topic. Belongs to the stream's thread.
  */
-sealed interface PartitionSource permits GroupMember, WholeTopic {
+sealed interface PartitionSource permits ConsumeGroupMember, TopicPartitionSource {
     /** Stream of the client. */
     interface Owner {
         /** Called once, when the client was accepted for the first time. */

@@ -2,8 +2,8 @@
 package io.taffrail.broker.groups.describe;
 
 import io.taffrail.broker.coordinator.state.CoordinatorState;
+import io.taffrail.broker.coordinator.state.GroupRoster;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Roster;
 import io.taffrail.model.cluster.TopicImage;
 import java.util.HashSet;
 import java.util.List;
@@ -36,7 +36,7 @@ public record CoveredPartitions(List<TopicImage> topics) {
      * start is just being looked up is left out, because the group may skip its records.
      */
     private static Stream<TopicImage> named(CoordinatorState state, String groupId) {
-        Roster roster = state.roster(groupId);
+        GroupRoster roster = state.roster(groupId);
         Set<String> names = new HashSet<>(roster.topics());
         state.table().group(groupId).ifPresent(group -> names.addAll(group.knownTopics()));
         state.report(groupId).stream()

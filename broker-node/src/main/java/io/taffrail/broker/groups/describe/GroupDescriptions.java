@@ -15,15 +15,15 @@ import io.taffrail.api.v1.GroupState;
 import io.taffrail.api.v1.GroupSummary;
 import io.taffrail.api.v1.ListGroupsRequest;
 import io.taffrail.api.v1.ListGroupsResponse;
-import io.taffrail.broker.coordinator.state.Claim;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
 import io.taffrail.broker.coordinator.state.GroupEntry;
+import io.taffrail.broker.coordinator.state.GroupMemberSession;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
+import io.taffrail.broker.coordinator.state.GroupRoster;
 import io.taffrail.broker.coordinator.state.LeaseReport;
-import io.taffrail.broker.coordinator.state.Member;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Progress;
-import io.taffrail.broker.coordinator.state.Roster;
-import io.taffrail.broker.transport.connection.Page;
+import io.taffrail.broker.transport.connection.ListPage;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.NamePattern;
@@ -50,7 +50,7 @@ public final class GroupDescriptions {
     /** Returns a page of the coordinator's groups, without a token for the next one. */
     public static ListGroupsResponse list(
             CoordinatorState state, ListGroupsRequest request, List<NamePattern> visible) {
-        Page page = Page.of(request.getPageSize(), request.getPageToken());
+        ListPage page = ListPage.of(request.getPageSize(), request.getPageToken());
         ListGroupsResponse.Builder response =
                 ListGroupsResponse.newBuilder().setTopic(request.getTopic());
         state
@@ -143,7 +143,7 @@ public final class GroupDescriptions {
     }
 
     private static GroupState state(CoordinatorState state, String groupId) {
-        Roster roster = state.roster(groupId);
+        GroupRoster roster = state.roster(groupId);
         if (roster.members().isEmpty()) {
             return GroupState.GROUP_STATE_EMPTY;
         }
@@ -152,11 +152,12 @@ public final class GroupDescriptions {
                 roster.seeking().isEmpty()
                         && !roster.awaitsSharing()
                         && !state.waitsForRoom(groupId);
-        for (Member member : roster.all()) {
+        for (GroupMemberSession member : roster.all()) {
             topics.addAll(member.terms().topics());
             settled &= member.connected() && member.revoked().isEmpty();
         }
-        for (Map.Entry<PartitionId, Claim> claim : state.table().claims(groupId).entrySet()) {
+        for (Map.Entry<PartitionId, GroupPartitionEntry> claim :
+                state.table().claims(groupId).entrySet()) {
             settled &=
                     roster.owns(claim.getValue())
                             || !topics.contains(topicName(state, claim.getKey()));
@@ -184,7 +185,7 @@ public final class GroupDescriptions {
         GroupSummary summary =
                 summary(state, groupId)
                         .orElseThrow(() -> StatusTranslator.toException(unknown(groupId)));
-        Page page = Page.of(request.getPageSize(), request.getPageToken());
+        ListPage page = ListPage.of(request.getPageSize(), request.getPageToken());
         DescribeGroupResponse.Builder response =
                 DescribeGroupResponse.newBuilder().setGroup(summary);
         if (page.after().isEmpty()) {
@@ -195,7 +196,7 @@ public final class GroupDescriptions {
             }
             state.table().pending().of(groupId).values().stream()
                     .flatMap(pending -> pending.positions().stream())
-                    .map(Progress::partition)
+                    .map(GroupPartitionPosition::partition)
                     .distinct()
                     .filter(partition ->
                             NamePattern.anyMatches(visibleTopics, topicName(state, partition)))
@@ -236,7 +237,7 @@ public final class GroupDescriptions {
         return LogFailure.of(LogError.UNKNOWN_GROUP, "group " + groupId + " does not exist");
     }
 
-    private static GroupMember toProto(Member member) {
+    private static GroupMember toProto(GroupMemberSession member) {
         return GroupMember.newBuilder()
                 .setMemberId(member.id())
                 .setClientId(member.terms().clientId())
@@ -265,20 +266,20 @@ public final class GroupDescriptions {
                         .setPartition(partition.partition())
                         .setTopicId(partition.topicId().toString());
         GroupPartition.Builder described = GroupPartition.newBuilder();
-        Optional<Claim> claim = state.table().claim(groupId, partition);
-        claim.map(Claim::metadata).ifPresent(position::setMetadata);
-        claim.flatMap(Claim::verbatim)
+        Optional<GroupPartitionEntry> claim = state.table().claim(groupId, partition);
+        claim.map(GroupPartitionEntry::metadata).ifPresent(position::setMetadata);
+        claim.flatMap(GroupPartitionEntry::verbatim)
                 .map(PositionTranslator::toProto)
                 .ifPresent(described::setVerbatimPosition);
-        claim.filter(Claim::hasPosition)
-                .map(Claim::position)
+        claim.filter(GroupPartitionEntry::hasPosition)
+                .map(GroupPartitionEntry::position)
                 .map(PositionTranslator::toProto)
                 .ifPresent(position::setPosition);
         claim.filter(state.roster(groupId)::owns)
-                .flatMap(Claim::owner)
+                .flatMap(GroupPartitionEntry::owner)
                 .or(() -> reportedOwner)
                 .ifPresent(described::setMemberId);
-        claim.map(Claim::commitTimeMs)
+        claim.map(GroupPartitionEntry::commitTimeMs)
                 .orElse(OptionalLong.empty())
                 .ifPresent(timeMs -> described.setCommitTime(toProto(timeMs)));
         if (claim.isEmpty()) {

@@ -5,7 +5,7 @@ import io.taffrail.api.v1.DescribeGroupRequest;
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.transport.connection.Page;
+import io.taffrail.broker.transport.connection.ListPage;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.cluster.TopicImage;
@@ -20,7 +20,7 @@ record GroupPage(CoordinatorState state, DescribeGroupRequest request, List<Name
     /**
      * Returns the partitions of the page by topic name and number, and one more if there is one.
      */
-    List<PartitionId> partitions(Page page) {
+    List<PartitionId> partitions(ListPage page) {
         String after = page.after().orElse("");
         return (request.hasOnly() ? chosen(after) : covered(after))
                 .limit(page.size() + 1L)
@@ -28,7 +28,7 @@ record GroupPage(CoordinatorState state, DescribeGroupRequest request, List<Name
     }
 
     static String tokenAfter(GroupPosition last) {
-        return Page.tokenAfter(sortKey(last.getTopic(), last.getPartition()));
+        return ListPage.tokenAfter(sortKey(last.getTopic(), last.getPartition()));
     }
 
     /** Returns a text that sorts by topic name, then by partition number. */

@@ -19,17 +19,17 @@ import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.ListGroupsRequest;
 import io.taffrail.api.v1.ListGroupsResponse;
-import io.taffrail.broker.coordinator.Caller;
 import io.taffrail.broker.coordinator.GroupMemory;
-import io.taffrail.broker.coordinator.GroupRules;
+import io.taffrail.broker.coordinator.GroupRequestChecks;
 import io.taffrail.broker.coordinator.GroupTopic;
+import io.taffrail.broker.coordinator.MemberClient;
 import io.taffrail.broker.coordinator.RequestSizes;
 import io.taffrail.broker.coordinator.routing.CoordinatorAnswers;
 import io.taffrail.broker.coordinator.routing.GroupRouter;
-import io.taffrail.broker.groups.describe.GroupLag;
+import io.taffrail.broker.groups.describe.GroupLagCalculator;
 import io.taffrail.broker.security.CallRights;
+import io.taffrail.broker.transport.connection.ListPage;
 import io.taffrail.broker.transport.connection.MethodDefinitions;
-import io.taffrail.broker.transport.connection.Page;
 import io.taffrail.broker.transport.stream.ServerStream;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.access.NamePattern;
@@ -49,7 +49,7 @@ final class GroupMethods {
     private final GroupRouter router;
     private final GroupTopic topic;
     private final GroupMemory memory;
-    private final GroupLag lag;
+    private final GroupLagCalculator lag;
     private final GroupResets resets;
     private final Executor fallback;
     private final ScheduledExecutorService timer;
@@ -63,7 +63,7 @@ final class GroupMethods {
             GroupRouter router,
             GroupTopic topic,
             GroupMemory memory,
-            GroupLag lag,
+            GroupLagCalculator lag,
             GroupResets resets,
             Executor fallback,
             ScheduledExecutorService timer) {
@@ -96,7 +96,7 @@ final class GroupMethods {
                 (call, headers) -> {
                     ServerStream<JoinRequest, JoinResponse> stream =
                             new ServerStream<>(call, fallback, timer);
-                    return stream.serve(new JoinStream(router, stream, Caller.of(call)));
+                    return stream.serve(new JoinStream(router, stream, MemberClient.of(call)));
                 });
     }
 
@@ -106,7 +106,7 @@ final class GroupMethods {
 
     /** Asks all coordinators, because each knows only its own groups. */
     private CompletableFuture<ListGroupsResponse> list(ListGroupsRequest request) {
-        Page page = Page.of(request.getPageSize(), request.getPageToken());
+        ListPage page = ListPage.of(request.getPageSize(), request.getPageToken());
         if (!topic.exists()) {
             return topic.answerWithout(
                     ListGroupsResponse.newBuilder().setTopic(request.getTopic()).build());
@@ -119,7 +119,8 @@ final class GroupMethods {
         return memory.during(0, RequestSizes.ofItems(page.size()), () -> list(question, page));
     }
 
-    private CompletableFuture<ListGroupsResponse> list(AskCoordinatorRequest question, Page page) {
+    private CompletableFuture<ListGroupsResponse> list(
+            AskCoordinatorRequest question, ListPage page) {
         String topicName = question.getList().getTopic();
         TreeMap<String, GroupSummary> first = new TreeMap<>();
         CompletableFuture<?>[] answers = new CompletableFuture<?>[GroupTopic.PARTITIONS];
@@ -137,7 +138,7 @@ final class GroupMethods {
 
     /** Keeps the groups of the page, and one more that shows that there is another page. */
     private static void merge(
-            ListGroupsResponse answer, NavigableMap<String, GroupSummary> first, Page page) {
+            ListGroupsResponse answer, NavigableMap<String, GroupSummary> first, ListPage page) {
         synchronized (first) {
             answer.getGroupsList().forEach(group -> first.put(group.getGroupId(), group));
             while (first.size() > page.size() + 1) {
@@ -146,13 +147,13 @@ final class GroupMethods {
         }
     }
 
-    private static ListGroupsResponse response(List<GroupSummary> groups, Page page) {
+    private static ListGroupsResponse response(List<GroupSummary> groups, ListPage page) {
         if (groups.size() <= page.size()) {
             return ListGroupsResponse.newBuilder().addAllGroups(groups).build();
         }
         return ListGroupsResponse.newBuilder()
                 .addAllGroups(groups.subList(0, page.size()))
-                .setNextPageToken(Page.tokenAfter(groups.get(page.size() - 1).getGroupId()))
+                .setNextPageToken(ListPage.tokenAfter(groups.get(page.size() - 1).getGroupId()))
                 .build();
     }
 
@@ -190,7 +191,7 @@ final class GroupMethods {
     private CompletableFuture<DeleteGroupOffsetsResponse> deleteOffsets(
             DeleteGroupOffsetsRequest request) {
         try {
-            GroupRules.check(request);
+            GroupRequestChecks.check(request);
         } catch (RefusedException e) {
             return CoordinatorAnswers.fail(e.failure());
         }

@@ -19,20 +19,20 @@ import io.taffrail.api.v1.ResetGroupOffsetsResponse;
 import io.taffrail.api.v1.ResetResult;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.coordinator.GroupMemory;
-import io.taffrail.broker.coordinator.GroupRules;
+import io.taffrail.broker.coordinator.GroupRequestChecks;
 import io.taffrail.broker.coordinator.GroupTopic;
 import io.taffrail.broker.coordinator.GroupTranslator;
-import io.taffrail.broker.coordinator.LogViews;
-import io.taffrail.broker.coordinator.LogViews.Lookup;
+import io.taffrail.broker.coordinator.PositionLogLookup;
+import io.taffrail.broker.coordinator.PositionLogLookup.Lookup;
 import io.taffrail.broker.coordinator.RequestSizes;
-import io.taffrail.broker.coordinator.StartOffsets;
-import io.taffrail.broker.coordinator.StartOffsets.Found;
+import io.taffrail.broker.coordinator.StartOffsetFinder;
+import io.taffrail.broker.coordinator.StartOffsetFinder.Found;
 import io.taffrail.broker.coordinator.routing.GroupRouter;
 import io.taffrail.broker.coordinator.state.GroupStart;
-import io.taffrail.broker.coordinator.state.LogView;
 import io.taffrail.broker.coordinator.state.PartitionId;
+import io.taffrail.broker.coordinator.state.PositionLogView;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.state.metadata.MissingTopic;
+import io.taffrail.broker.state.metadata.MissingTopicErrors;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -60,16 +60,16 @@ final class GroupResets {
 
     private final GroupRouter router;
     private final GroupMemory memory;
-    private final StartOffsets offsets;
-    private final LogViews views;
+    private final StartOffsetFinder offsets;
+    private final PositionLogLookup views;
     private final ClusterView cluster;
     private final Clock clock;
 
     GroupResets(
             GroupRouter router,
             GroupMemory memory,
-            StartOffsets offsets,
-            LogViews views,
+            StartOffsetFinder offsets,
+            PositionLogLookup views,
             ClusterView cluster,
             Clock clock) {
         this.router = router;
@@ -92,9 +92,9 @@ final class GroupResets {
     }
 
     private static void check(ResetGroupOffsetsRequest request) throws RefusedException {
-        GroupRules.checkGroupId(request.getGroupId(), "group_id");
+        GroupRequestChecks.checkGroupId(request.getGroupId(), "group_id");
         if (!request.getTopic().isEmpty()) {
-            GroupRules.checkTopic(request.getTopic(), "topic");
+            GroupRequestChecks.checkTopic(request.getTopic(), "topic");
         } else if (request.getPartitionsCount() > 0) {
             throw RefusedException.invalidArgument("topic", "is required together with partitions");
         }
@@ -103,7 +103,7 @@ final class GroupResets {
                     "partitions", "only " + MAX_PARTITIONS + " are allowed");
         }
         switch (request.getTargetCase()) {
-            case TO -> GroupRules.check(request.getTo(), "to");
+            case TO -> GroupRequestChecks.check(request.getTo(), "to");
             case AGO_MS -> {
                 if (request.getAgoMs() < 0) {
                     throw RefusedException.invalidArgument("ago_ms", "must not be negative");
@@ -127,7 +127,7 @@ final class GroupResets {
         if (topic.isEmpty()) {
             return CompletableFuture.failedFuture(
                     StatusTranslator.toException(
-                            MissingTopic.failure(
+                            MissingTopicErrors.failure(
                                     image, "there is no topic '" + request.getTopic() + "'")));
         }
         List<Integer> partitions =
@@ -301,7 +301,8 @@ final class GroupResets {
         }
         return new Found.Failed(
                 StatusTranslator.toStatus(
-                        LogView.outOfRange(first.position().offset(), last.position().offset())));
+                        PositionLogView.outOfRange(
+                                first.position().offset(), last.position().offset())));
     }
 
     /**
@@ -323,8 +324,8 @@ final class GroupResets {
                 });
     }
 
-    private static Found withEpoch(Lookup target, Map<Lookup, LogView> found) {
-        LogView view = found.get(target);
+    private static Found withEpoch(Lookup target, Map<Lookup, PositionLogView> found) {
+        PositionLogView view = found.get(target);
         Optional<LogFailure> refusal =
                 view == null
                         ? Optional.of(

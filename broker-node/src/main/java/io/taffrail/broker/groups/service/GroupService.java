@@ -21,10 +21,10 @@ import io.taffrail.broker.coordinator.GroupCounts;
 import io.taffrail.broker.coordinator.GroupMemory;
 import io.taffrail.broker.coordinator.GroupTopic;
 import io.taffrail.broker.coordinator.LeaderQueries;
-import io.taffrail.broker.coordinator.LogViews;
+import io.taffrail.broker.coordinator.PositionLogLookup;
 import io.taffrail.broker.coordinator.QueueAccess;
 import io.taffrail.broker.coordinator.QueueCoordinator;
-import io.taffrail.broker.coordinator.StartOffsets;
+import io.taffrail.broker.coordinator.StartOffsetFinder;
 import io.taffrail.broker.coordinator.WriterAccess;
 import io.taffrail.broker.coordinator.decide.CoordinatorRules;
 import io.taffrail.broker.coordinator.routing.CommitChecks;
@@ -33,14 +33,14 @@ import io.taffrail.broker.coordinator.routing.CoordinatorMethods;
 import io.taffrail.broker.coordinator.routing.GroupRouter;
 import io.taffrail.broker.coordinator.state.GroupLimits;
 import io.taffrail.broker.coordinator.state.GroupTimeouts;
-import io.taffrail.broker.groups.describe.GroupLag;
-import io.taffrail.broker.groups.describe.ListedLags;
-import io.taffrail.broker.records.forward.Forwarding;
-import io.taffrail.broker.replication.api.Partitions;
-import io.taffrail.broker.replication.hold.HoldPoll;
-import io.taffrail.broker.state.metadata.ActiveController;
+import io.taffrail.broker.groups.describe.GroupLagCalculator;
+import io.taffrail.broker.groups.describe.GroupListLag;
+import io.taffrail.broker.records.forward.RequestForwarder;
+import io.taffrail.broker.replication.api.PartitionLocator;
+import io.taffrail.broker.replication.hold.RetentionHoldPoll;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.transactions.parts.ShareLeaders;
+import io.taffrail.broker.state.metadata.ControllerRequests;
+import io.taffrail.broker.transactions.parts.TransactionPartRouter;
 import io.taffrail.broker.transport.connection.MethodDefinitions;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.model.Clock;
@@ -68,7 +68,7 @@ public final class GroupService {
     private final GroupRouter router;
     private final GroupMethods methods;
     private final CoordinatorMethods internal;
-    private final GroupFigures figures;
+    private final GroupMetricsSource figures;
 
     /**
      * Services of the broker that consumer groups use.
@@ -88,9 +88,9 @@ public final class GroupService {
     public record Environment(
             int brokerId,
             ClusterView cluster,
-            ActiveController controller,
-            Partitions partitions,
-            Forwarding forwarding,
+            ControllerRequests controller,
+            PartitionLocator partitions,
+            RequestForwarder forwarding,
             Function<ListOffsetsRequest, CompletableFuture<ListOffsetsResponse>> listOffsets,
             Function<ReadRequest, CompletableFuture<ReadResponse>> read,
             Function<Collection<PartitionEntry>, CompletableFuture<List<PartitionProgress>>>
@@ -110,11 +110,11 @@ public final class GroupService {
 
     public GroupService(Environment environment) {
         ClusterView cluster = environment.cluster();
-        Partitions partitions = environment.partitions();
+        PartitionLocator partitions = environment.partitions();
         LeaderQueries leaders =
                 new LeaderQueries(cluster, environment.listOffsets(), environment.timer());
-        StartOffsets offsets = new StartOffsets(leaders.uncommitted());
-        LogViews views = new LogViews(leaders.uncommitted(), cluster);
+        StartOffsetFinder offsets = new StartOffsetFinder(leaders.uncommitted());
+        PositionLogLookup views = new PositionLogLookup(leaders.uncommitted(), cluster);
         GroupTopic topic = new GroupTopic(cluster, environment.controller(), environment.clock());
         GroupCounts counts = new GroupCounts();
         GroupMemory memory = new GroupMemory(environment.limits());
@@ -131,26 +131,27 @@ public final class GroupService {
                                 cluster,
                                 offsets,
                                 views,
-                                new ShareLeaders(cluster, partitions, environment.forwarding()),
+                                new TransactionPartRouter(
+                                        cluster, partitions, environment.forwarding()),
                                 this::askAboutWriter,
                                 counts,
                                 memory,
                                 GroupTimeouts.DEFAULT,
                                 environment.rules(),
                                 environment.queues()));
-        GroupLag lag = new GroupLag(leaders, environment.clock());
+        GroupLagCalculator lag = new GroupLagCalculator(leaders, environment.clock());
         figures =
-                new GroupFigures(
+                new GroupMetricsSource(
                         coordinators,
                         lag,
-                        new GroupRetention(environment, leaders),
+                        new GroupRetentionRisk(environment, leaders),
                         counts,
                         memory,
                         environment.workers());
         CoordinatorAnswers answers =
                 new CoordinatorAnswers(
                         new CommitChecks(cluster, views),
-                        new ListedLags(lag, memory, environment.clock()),
+                        new GroupListLag(lag, memory, environment.clock()),
                         environment.canUse());
         router =
                 new GroupRouter(
@@ -209,14 +210,14 @@ public final class GroupService {
     }
 
     /** Returns the way to all coordinators, for leaders that want to delete by age. */
-    public HoldPoll.Coordinators holds() {
+    public RetentionHoldPoll.Coordinators holds() {
         return (partition, request) ->
                 router.ask(partition, AskCoordinatorRequest.newBuilder().setHolds(request).build())
                         .thenApply(AskCoordinatorResponse::getHolds);
     }
 
     /** Returns the figures for metrics. */
-    public GroupFigures figures() {
+    public GroupMetricsSource figures() {
         return figures;
     }
 

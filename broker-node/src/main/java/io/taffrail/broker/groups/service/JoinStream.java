@@ -5,10 +5,10 @@ import com.google.rpc.Status;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
-import io.taffrail.broker.coordinator.Caller;
 import io.taffrail.broker.coordinator.GroupAccess;
 import io.taffrail.broker.coordinator.GroupAccess.MemberLink;
-import io.taffrail.broker.coordinator.GroupRules;
+import io.taffrail.broker.coordinator.GroupRequestChecks;
+import io.taffrail.broker.coordinator.MemberClient;
 import io.taffrail.broker.transport.stream.ServerStream;
 import io.taffrail.broker.transport.stream.StreamFailure;
 import io.taffrail.broker.transport.stream.StreamHandler;
@@ -27,11 +27,14 @@ final class JoinStream implements StreamHandler<JoinRequest>, GroupAccess.Listen
 
     private final GroupAccess groups;
     private final ServerStream<JoinRequest, JoinResponse> stream;
-    private final Caller caller;
+    private final MemberClient caller;
     private Optional<MemberLink> link = Optional.empty();
     private boolean leaves;
 
-    JoinStream(GroupAccess groups, ServerStream<JoinRequest, JoinResponse> stream, Caller caller) {
+    JoinStream(
+            GroupAccess groups,
+            ServerStream<JoinRequest, JoinResponse> stream,
+            MemberClient caller) {
         this.groups = groups;
         this.stream = stream;
         this.caller = caller;
@@ -45,7 +48,7 @@ final class JoinStream implements StreamHandler<JoinRequest>, GroupAccess.Listen
             return;
         }
         try {
-            GroupRules.checkLater(request);
+            GroupRequestChecks.checkLater(request);
         } catch (RefusedException e) {
             stream.end(StatusTranslator.toStatus(e.failure()));
             return;

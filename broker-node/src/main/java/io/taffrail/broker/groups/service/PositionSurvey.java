@@ -2,11 +2,11 @@
 package io.taffrail.broker.groups.service;
 
 import io.taffrail.broker.coordinator.LeaderQueries.Question;
-import io.taffrail.broker.coordinator.state.Claim;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
 import io.taffrail.broker.coordinator.state.PartitionId;
 import io.taffrail.broker.groups.describe.CoveredPartitions;
-import io.taffrail.broker.groups.describe.GroupLag;
+import io.taffrail.broker.groups.describe.GroupLagCalculator;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.cluster.TopicImage;
 import java.util.ArrayList;
@@ -41,8 +41,8 @@ final class PositionSurvey {
             LogPosition position,
             long unread,
             double unreadPart) {
-        GroupLag.Asked asked() {
-            return new GroupLag.Asked(
+        GroupLagCalculator.Asked asked() {
+            return new GroupLagCalculator.Asked(
                     position.offset(),
                     position.leaderEpoch(),
                     Question.record(partition, position.offset()));
@@ -77,11 +77,11 @@ final class PositionSurvey {
 
     private final Map<PartitionId, Long> starts;
     private final Map<PartitionId, Long> ends;
-    private final Predicate<GroupLag.Asked> isDoubted;
+    private final Predicate<GroupLagCalculator.Asked> isDoubted;
     private final First<Committed> lagging;
     private final First<Committed> doubted;
     private final First<Committed> nearRetention;
-    private final First<GroupFigures.Expired> expired;
+    private final First<GroupMetricsSource.Expired> expired;
     private int groups;
     private int members;
     private int positions;
@@ -95,7 +95,7 @@ final class PositionSurvey {
     PositionSurvey(
             Map<PartitionId, Long> starts,
             Map<PartitionId, Long> ends,
-            Predicate<GroupLag.Asked> isDoubted,
+            Predicate<GroupLagCalculator.Asked> isDoubted,
             int listed,
             int measured) {
         this.starts = starts;
@@ -118,9 +118,9 @@ final class PositionSurvey {
         this.expired =
                 new First<>(
                         listed,
-                        Comparator.comparingLong(GroupFigures.Expired::records)
+                        Comparator.comparingLong(GroupMetricsSource.Expired::records)
                                 .reversed()
-                                .thenComparing(GroupFigures.Expired::groupId));
+                                .thenComparing(GroupMetricsSource.Expired::groupId));
     }
 
     /** Returns each partition that counts for any group once. */
@@ -144,8 +144,9 @@ final class PositionSurvey {
             for (TopicImage topic : CoveredPartitions.of(state, groupId, _ -> true).topics()) {
                 expiredRecords += add(state, groupId, topic);
             }
-            if (state.table().claims(groupId).values().stream().anyMatch(Claim::hasPosition)) {
-                expired.offer(new GroupFigures.Expired(groupId, expiredRecords));
+            if (state.table().claims(groupId).values().stream()
+                    .anyMatch(GroupPartitionEntry::hasPosition)) {
+                expired.offer(new GroupMetricsSource.Expired(groupId, expiredRecords));
             }
         }
     }
@@ -159,8 +160,8 @@ final class PositionSurvey {
             Optional<LogPosition> stored =
                     state.table()
                             .claim(groupId, partition)
-                            .filter(Claim::hasPosition)
-                            .map(Claim::position);
+                            .filter(GroupPartitionEntry::hasPosition)
+                            .map(GroupPartitionEntry::position);
             long start = starts.getOrDefault(partition, 0L);
             expiredRecords += Math.max(0, start - stored.map(LogPosition::offset).orElse(start));
             Long end = ends.get(partition);
@@ -207,7 +208,7 @@ final class PositionSurvey {
         return nearRetention.sorted();
     }
 
-    List<GroupFigures.Expired> expired() {
+    List<GroupMetricsSource.Expired> expired() {
         return expired.sorted();
     }
 }

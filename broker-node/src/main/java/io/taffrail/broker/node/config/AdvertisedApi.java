@@ -23,7 +23,7 @@ final class AdvertisedApi {
     static Optional<HostPort> of(ConfigValues values) {
         HostPort listen = values.get(ConfigTable.API_LISTEN);
         if (values.get(ConfigTable.API_ADVERTISED).isPresent()
-                || !Hosts.isWildcard(listen.host())
+                || !HostAddressChecks.isWildcard(listen.host())
                 || lacksId(values)) {
             return values.get(ConfigTable.API_ADVERTISED);
         }

@@ -9,7 +9,7 @@ import java.util.Optional;
  * @param builtIn default value
  * @param documentation description of the value, for operators
  */
-record ConfigKey<T>(String name, ValueType<T> type, String builtIn, String documentation) {
+record ConfigKey<T>(String name, ConfigValueType<T> type, String builtIn, String documentation) {
     /**
      * Returns what is wrong with a value, as a sentence that names the key, or empty if it is
      * valid.

@@ -39,15 +39,15 @@ final class ConfigSources {
     private ConfigSources() {}
 
     /** Reads {@code --set key=value}. */
-    static List<GivenValue> commandLine(List<String> sets, List<String> problems) {
-        List<GivenValue> given = new ArrayList<>();
+    static List<RawConfigValue> commandLine(List<String> sets, List<String> problems) {
+        List<RawConfigValue> given = new ArrayList<>();
         for (String set : sets) {
             int equals = set.indexOf('=');
             if (equals < 1) {
                 problems.add("--set " + set + ": expected --set key=value");
             } else {
                 String key = set.substring(0, equals).strip();
-                given.add(new GivenValue(key, set.substring(equals + 1).strip(), "--set"));
+                given.add(new RawConfigValue(key, set.substring(equals + 1).strip(), "--set"));
             }
         }
         return given;
@@ -58,15 +58,16 @@ final class ConfigSources {
      * may be empty. For any other key it is ignored, because Compose and CI systems set a variable
      * to an empty text if they have no value for it.
      */
-    static List<GivenValue> environment(Map<String, String> environment) {
-        List<GivenValue> given = new ArrayList<>();
+    static List<RawConfigValue> environment(Map<String, String> environment) {
+        List<RawConfigValue> given = new ArrayList<>();
         new TreeMap<>(environment)
                 .forEach((name, value) -> {
                     if (name.startsWith(PREFIX)
                             && isOurs(name)
                             && (!value.isBlank() || mayBeEmpty(keyOf(name)))) {
                         given.add(
-                                new GivenValue(keyOf(name), value.strip(), "environment " + name));
+                                new RawConfigValue(
+                                        keyOf(name), value.strip(), "environment " + name));
                     }
                 });
         return given;

@@ -25,16 +25,16 @@ final class ConfigTable {
     static final ConfigKey<Integer> NODE_ID =
             new ConfigKey<>(
                     "node.id",
-                    ValueType.count(0, 999_999_999),
+                    ConfigValueType.count(0, 999_999_999),
                     "0",
                     "Number of this node, unique in the cluster. The data directory is bound to"
                             + " it.");
 
     /** Empty means {@code auto}. */
-    static final ConfigKey<Optional<Set<Role>>> ROLES =
+    static final ConfigKey<Optional<Set<NodeRole>>> ROLES =
             new ConfigKey<>(
                     "roles",
-                    ValueType.orAuto(ValueType.someOf(Role.class)),
+                    ConfigValueType.orAuto(ConfigValueType.someOf(NodeRole.class)),
                     "broker,controller",
                     "Roles of this node. A broker stores replicas and serves clients. A"
                             + " controller votes on the cluster's metadata. auto: a broker, and"
@@ -44,14 +44,14 @@ final class ConfigTable {
     static final ConfigKey<Optional<String>> RACK =
             new ConfigKey<>(
                     "rack",
-                    ValueType.optionalName(),
+                    ConfigValueType.optionalName(),
                     "",
                     "Failure domain of this node, such as its rack or availability zone. The"
                             + " replicas of a partition are spread over racks.");
     static final ConfigKey<LogFormat> LOG_FORMAT =
             new ConfigKey<>(
                     "log.format",
-                    ValueType.oneOf(LogFormat.class),
+                    ConfigValueType.oneOf(LogFormat.class),
                     "text",
                     "Format of the node's own log lines: text for people, or JSON with one"
                             + " object in each line.");
@@ -59,7 +59,7 @@ final class ConfigTable {
     static final ConfigKey<Optional<URI>> TRACES_ENDPOINT =
             new ConfigKey<>(
                     "traces.endpoint",
-                    ValueType.httpAddress(),
+                    ConfigValueType.httpAddress(),
                     "",
                     "OpenTelemetry collector that receives traces of produce and fetch requests"
                             + " as OTLP over HTTP, such as `http://localhost:4318`. Empty: no"
@@ -67,7 +67,7 @@ final class ConfigTable {
     static final ConfigKey<Double> TRACES_RATIO =
             new ConfigKey<>(
                     "traces.ratio",
-                    ValueType.ratio(),
+                    ConfigValueType.ratio(),
                     "1",
                     "Part of the requests that are traced if the client has not decided it: 0.01"
                             + " is one of a hundred.");
@@ -75,34 +75,34 @@ final class ConfigTable {
     static final ConfigKey<HostPort> API_LISTEN =
             new ConfigKey<>(
                     "api.listen",
-                    ValueType.listenAddress(),
+                    ConfigValueType.listenAddress(),
                     "127.0.0.1:9650",
                     "Address on which the node accepts gRPC connections from clients and other"
                             + " nodes.");
     static final ConfigKey<Optional<HostPort>> API_ADVERTISED =
             new ConfigKey<>(
                     "api.advertised",
-                    ValueType.advertisedAddress(),
+                    ConfigValueType.advertisedAddress(),
                     "",
                     "Address at which clients and other nodes reach `api.listen`. Empty: the"
                             + " same address, or for 0.0.0.0 and [::] that of this node in `controllers`.");
     static final ConfigKey<HostPort> RAFT_LISTEN =
             new ConfigKey<>(
                     "raft.listen",
-                    ValueType.listenAddress(),
+                    ConfigValueType.listenAddress(),
                     "127.0.0.1:9651",
                     "Address on which a controller accepts Raft connections from the other"
                             + " controllers.");
     static final ConfigKey<HostPort> HTTP_LISTEN =
             new ConfigKey<>(
                     "http.listen",
-                    ValueType.listenAddress(),
+                    ConfigValueType.listenAddress(),
                     "127.0.0.1:9652",
                     "Address of the HTTP server with `/metrics`, `/healthz` and `/readyz`.");
     static final ConfigKey<Boolean> INSECURE_LISTEN =
             new ConfigKey<>(
                     "insecure.listen",
-                    ValueType.flag(),
+                    ConfigValueType.flag(),
                     "false",
                     "Whether a node that does not enforce TLS may listen on addresses "
                             + "that other machines can reach. Every program that reaches the ports "
@@ -111,7 +111,7 @@ final class ConfigTable {
     static final ConfigKey<List<ControllerAddress>> CONTROLLERS =
             new ConfigKey<>(
                     "controllers",
-                    ValueType.controllers(),
+                    ConfigValueType.controllers(),
                     "",
                     "Controllers of the cluster, the same list on every node. A new controller"
                             + " for an existing cluster must list itself too, and waits until it"
@@ -119,7 +119,7 @@ final class ConfigTable {
     static final ConfigKey<Duration> ELECTION_TIMEOUT =
             new ConfigKey<>(
                     "raft.election.timeout.ms",
-                    ValueType.millis(Duration.ofMillis(100), Duration.ofMinutes(1)),
+                    ConfigValueType.millis(Duration.ofMillis(100), Duration.ofMinutes(1)),
                     "400",
                     "Minimum time without contact to the active controller after which another"
                             + " controller may replace it. Must be much longer than the delays"
@@ -127,20 +127,20 @@ final class ConfigTable {
     static final ConfigKey<Duration> SESSION_TIMEOUT =
             new ConfigKey<>(
                     "session.timeout.ms",
-                    ValueType.millis(Duration.ofMillis(500), Duration.ofMinutes(5)),
+                    ConfigValueType.millis(Duration.ofMillis(500), Duration.ofMinutes(5)),
                     "3000",
                     "Time without a heartbeat from a broker after which its leaderships move to"
                             + " other brokers. Must be the same on every controller.");
     static final ConfigKey<Integer> DEFAULT_PARTITIONS =
             new ConfigKey<>(
                     "default.partitions",
-                    ValueType.count(1, 100_000),
+                    ConfigValueType.count(1, 100_000),
                     "1",
                     "Number of partitions of a new topic, if its creator sets none.");
     static final ConfigKey<Integer> DEFAULT_REPLICATION_FACTOR =
             new ConfigKey<>(
                     "default.replication.factor",
-                    ValueType.count(0, 127),
+                    ConfigValueType.count(0, 127),
                     "0",
                     "Number of replicas of each partition of a new topic, if its creator sets"
                             + " none. 0: three. With fewer brokers, the topic starts with fewer replicas and grows when brokers join.");
@@ -148,14 +148,14 @@ final class ConfigTable {
     static final ConfigKey<Duration> REPLICA_LAG =
             new ConfigKey<>(
                     "replica.lag.ms",
-                    ValueType.millis(Duration.ofMillis(500), Duration.ofMinutes(5)),
+                    ConfigValueType.millis(Duration.ofMillis(500), Duration.ofMinutes(5)),
                     "5000",
                     "Time that a follower may stay behind its leader's log end before it is"
                             + " removed from the ISR.");
     static final ConfigKey<Long> CATCH_UP_RATE =
             new ConfigKey<>(
                     "replica.catch.up.bytes.per.second",
-                    ValueType.byteRate(0, 1L << 40),
+                    ConfigValueType.byteRate(0, 1L << 40),
                     Long.toString(100 * MIB),
                     "Maximum rate at which this broker receives data for all its replicas that"
                             + " are not in sync, unless a reassignment sets another limit. 0: no"
@@ -164,7 +164,7 @@ final class ConfigTable {
     static final ConfigKey<Optional<Integer>> MAX_BROKER_REPLICAS =
             new ConfigKey<>(
                     "broker.max.replicas",
-                    ValueType.orAuto(ValueType.count(1, Integer.MAX_VALUE)),
+                    ConfigValueType.orAuto(ConfigValueType.count(1, Integer.MAX_VALUE)),
                     "auto",
                     "Maximum number of replicas on this broker. New topics, partitions and"
                             + " reassignments above it are refused; existing replicas still open."
@@ -173,7 +173,7 @@ final class ConfigTable {
     static final ConfigKey<Optional<Integer>> MAX_CLUSTER_REPLICAS =
             new ConfigKey<>(
                     "cluster.max.replicas",
-                    ValueType.orAuto(ValueType.count(1, Integer.MAX_VALUE)),
+                    ConfigValueType.orAuto(ConfigValueType.count(1, Integer.MAX_VALUE)),
                     "auto",
                     "Maximum number of replicas in the cluster, whose metadata every node holds."
                             + " The lowest value of the brokers and the active controller applies."
@@ -182,7 +182,7 @@ final class ConfigTable {
     static final ConfigKey<Path> DATA_DIR =
             new ConfigKey<>(
                     "data.dir",
-                    ValueType.directory(),
+                    ConfigValueType.directory(),
                     "./data",
                     "Directory for all data of this node. It is created and formatted if it is"
                             + " missing or empty. The node does not start if the directory"
@@ -190,14 +190,14 @@ final class ConfigTable {
     static final ConfigKey<Long> DISK_RESERVE =
             new ConfigKey<>(
                     "disk.reserve.bytes",
-                    ValueType.bytes(0, 1L << 50),
+                    ConfigValueType.bytes(0, 1L << 50),
                     Long.toString(256 * MIB),
                     "Free space on the disk of `data.dir` below which appends are refused."
                             + " Reads, retention and metadata changes continue. Groups and queues may use an eighth of it.");
     static final ConfigKey<Long> JOURNAL_SIZE =
             new ConfigKey<>(
                     "journal.bytes",
-                    ValueType.bytes(64 << 10, 16L << 30),
+                    ConfigValueType.bytes(64 << 10, 16L << 30),
                     Long.toString(256 * MIB),
                     "Maximum size of the journal, in which one fsync serves the small appends of"
                             + " all partitions. It takes at most a sixteenth of the disk. A larger"
@@ -205,7 +205,7 @@ final class ConfigTable {
     static final ConfigKey<Boolean> REPLACE_LOST_DISKS =
             new ConfigKey<>(
                     "auto.replace.lost.disk",
-                    ValueType.flag(),
+                    ConfigValueType.flag(),
                     "false",
                     "Whether a broker that starts with an empty disk instead of its old one is"
                             + " filled again at once. Otherwise it waits until `taffrail cluster"
@@ -235,21 +235,21 @@ final class ConfigTable {
     static final ConfigKey<Integer> MAX_CONNECTIONS =
             new ConfigKey<>(
                     "api.max.connections",
-                    ValueType.count(1, 1_000_000),
+                    ConfigValueType.count(1, 1_000_000),
                     "10000",
                     "Maximum number of connections from clients and other brokers. Further ones"
                             + " are closed at once.");
     static final ConfigKey<Optional<Integer>> MAX_ADDRESS_CONNECTIONS =
             new ConfigKey<>(
                     "api.max.address.connections",
-                    ValueType.orAuto(ValueType.count(1, 1_000_000)),
+                    ConfigValueType.orAuto(ConfigValueType.count(1, 1_000_000)),
                     "auto",
                     "Maximum number of connections from one IP address. auto: 1000 if the"
                             + " node enforces TLS, otherwise no limit. For a client behind one of `api.trusted.proxies`, it limits the open calls.");
     static final ConfigKey<TrustedProxies> TRUSTED_PROXIES =
             new ConfigKey<>(
                     "api.trusted.proxies",
-                    ValueType.withReason(
+                    ConfigValueType.withReason(
                             "empty, or IP addresses and ranges such as 10.0.3.0/24, separated by commas",
                             TrustedProxies::parse),
                     "",
@@ -257,28 +257,28 @@ final class ConfigTable {
     static final ConfigKey<Integer> MAX_STREAMS =
             new ConfigKey<>(
                     "api.max.streams.per.connection",
-                    ValueType.count(1, 1_000_000),
+                    ConfigValueType.count(1, 1_000_000),
                     "10000",
                     "Maximum number of simultaneous calls on one connection. Clients delay"
                             + " further calls.");
     static final ConfigKey<Long> MAX_REQUEST =
             new ConfigKey<>(
                     "api.max.request.bytes",
-                    ValueType.bytes(1 << 10, 256 * MIB),
+                    ConfigValueType.bytes(1 << 10, 256 * MIB),
                     Long.toString(32 * MIB),
                     "Maximum size of a message from a client. Must be larger than every topic's"
                             + " `max.message.bytes`.");
     static final ConfigKey<Duration> CONNECTION_AGE =
             new ConfigKey<>(
                     "api.connection.max.age.ms",
-                    ValueType.millis(Duration.ofSeconds(1), Duration.ofDays(365)),
+                    ConfigValueType.millis(Duration.ofSeconds(1), Duration.ofDays(365)),
                     "1800000",
                     "Age at which clients are asked to open a new connection, so that they"
                             + " spread over new nodes. Varies by up to 10 %.");
     static final ConfigKey<Duration> STOP_GRACE =
             new ConfigKey<>(
                     "api.stop.grace.ms",
-                    ValueType.millis(Duration.ZERO, Duration.ofHours(1)),
+                    ConfigValueType.millis(Duration.ZERO, Duration.ofHours(1)),
                     "10000",
                     "Maximum time that a stopping node waits for calls to end before it cancels"
                             + " them.");
@@ -286,7 +286,7 @@ final class ConfigTable {
     static final ConfigKey<Optional<Integer>> MAX_PRODUCERS =
             new ConfigKey<>(
                     "produce.max.producers",
-                    ValueType.orAuto(ValueType.count(1, Integer.MAX_VALUE)),
+                    ConfigValueType.orAuto(ConfigValueType.count(1, Integer.MAX_VALUE)),
                     "auto",
                     "Maximum number of idempotent producers that this broker remembers. A producer"
                             + " counts once for each replica with its records. One partition"
@@ -297,7 +297,7 @@ final class ConfigTable {
     static final ConfigKey<Long> PRODUCE_WAITING =
             new ConfigKey<>(
                     "produce.waiting.bytes.per.stream",
-                    ValueType.bytes(1 << 10, 1L << 30),
+                    ConfigValueType.bytes(1 << 10, 1L << 30),
                     Long.toString(8 * MIB),
                     "Maximum size of the data that was received on one stream and is not in the"
                             + " log yet. Above it, the node reads no more from the stream until"
@@ -305,26 +305,26 @@ final class ConfigTable {
     static final ConfigKey<Long> FETCH_RESPONSE =
             new ConfigKey<>(
                     "fetch.max.response.bytes",
-                    ValueType.bytes(1 << 10, 256 * MIB),
+                    ConfigValueType.bytes(1 << 10, 256 * MIB),
                     Long.toString(8 * MIB),
                     "Maximum size of a fetch response, even if the client asks for more. A"
                             + " single batch may be larger.");
     static final ConfigKey<Optional<Long>> GROUPS_MEMORY =
             new ConfigKey<>(
                     "groups.max.bytes",
-                    ValueType.orAuto(ValueType.bytes(4 * MIB, 1L << 40)),
+                    ConfigValueType.orAuto(ConfigValueType.bytes(4 * MIB, 1L << 40)),
                     "auto",
                     "Maximum memory for the consumer groups that this broker coordinates: two thirds for groups and positions, a sixth for members, and a sixth for waiting requests. Above it, new groups and members are refused, and existing ones continue. auto: 3/16 of the heap.");
     static final ConfigKey<Optional<Long>> QUEUES_MEMORY =
             new ConfigKey<>(
                     "queues.max.bytes",
-                    ValueType.orAuto(ValueType.bytes(4 * MIB, 1L << 40)),
+                    ConfigValueType.orAuto(ConfigValueType.bytes(4 * MIB, 1L << 40)),
                     "auto",
                     "Maximum memory for the work queues that this broker coordinates. One queue gets about 900 open tasks for each MiB. At the limit, later records wait, and open tasks continue. auto: an eighth of the heap.");
     static final ConfigKey<Duration> TRANSACTION_TIMEOUT =
             new ConfigKey<>(
                     "transactions.max.timeout.ms",
-                    ValueType.millis(
+                    ConfigValueType.millis(
                             Duration.ofSeconds(1), Duration.ofMillis(GroupLimits.MAX_STAGED_MS)),
                     Integer.toString(GroupLimits.MAX_TRANSACTION_MS),
                     "Maximum time for which a transaction may stay open and hold up readers, even if"
@@ -332,7 +332,7 @@ final class ConfigTable {
     static final ConfigKey<Long> FETCH_BUFFER =
             new ConfigKey<>(
                     "fetch.buffer.bytes",
-                    ValueType.bytes(MIB, 1L << 40),
+                    ConfigValueType.bytes(MIB, 1L << 40),
                     Long.toString(256 * MIB),
                     "Maximum memory for all fetch responses that wait for slow clients. The node"
                             + " uses at most half of its direct memory, and logs a message if"
@@ -360,8 +360,8 @@ final class ConfigTable {
                                     RAFT_LISTEN,
                                     HTTP_LISTEN,
                                     INSECURE_LISTEN)),
-                    KafkaKeys.SECTION,
-                    SecurityKeys.SECTION,
+                    KafkaConfigKeys.SECTION,
+                    SecurityConfigKeys.SECTION,
                     new ConfigSection(
                             "The cluster",
                             List.of(
@@ -388,8 +388,8 @@ final class ConfigTable {
                                     COMPACTION_INTERVAL,
                                     CHECKPOINT_INTERVAL,
                                     SCRUB_INTERVAL)),
-                    TierKeys.SECTION,
-                    BackupKeys.SECTION,
+                    TierConfigKeys.SECTION,
+                    BackupConfigKeys.SECTION,
                     new ConfigSection(
                             "Limits",
                             List.of(
@@ -423,7 +423,7 @@ final class ConfigTable {
     private static ConfigKey<Duration> interval(String name, long builtInMs, String documentation) {
         return new ConfigKey<>(
                 name,
-                ValueType.millis(MILLISECOND, Duration.ofDays(365)),
+                ConfigValueType.millis(MILLISECOND, Duration.ofDays(365)),
                 Long.toString(builtInMs),
                 documentation);
     }
@@ -432,7 +432,7 @@ final class ConfigTable {
     static ConfigKey<String> topicDefault(TopicSetting setting) {
         return new ConfigKey<>(
                 "topic." + setting.key(),
-                ValueType.topicSetting(setting),
+                ConfigValueType.topicSetting(setting),
                 setting.builtIn(),
                 setting.documentation());
     }

@@ -17,7 +17,7 @@ final class ConfigValues {
      */
     private static final char REPLACEMENT = '\uFFFD';
 
-    private final Map<String, GivenValue> winners = new HashMap<>();
+    private final Map<String, RawConfigValue> winners = new HashMap<>();
     private final Set<String> unsound = new HashSet<>();
 
     private ConfigValues() {}
@@ -29,12 +29,12 @@ final class ConfigValues {
      * @param problems receives the errors of all values, including values that another source
      *     overrides
      */
-    static ConfigValues resolve(List<List<GivenValue>> sources, List<String> problems) {
+    static ConfigValues resolve(List<List<RawConfigValue>> sources, List<String> problems) {
         ConfigValues values = new ConfigValues();
-        for (List<GivenValue> source : sources) {
-            Map<String, GivenValue> ofThisSource = new HashMap<>();
-            for (GivenValue given : source) {
-                GivenValue before = ofThisSource.putIfAbsent(given.key(), given);
+        for (List<RawConfigValue> source : sources) {
+            Map<String, RawConfigValue> ofThisSource = new HashMap<>();
+            for (RawConfigValue given : source) {
+                RawConfigValue before = ofThisSource.putIfAbsent(given.key(), given);
                 if (before != null && !before.value().equals(given.value())) {
                     problems.add(contradiction(before, given));
                 }
@@ -44,7 +44,7 @@ final class ConfigValues {
         return values;
     }
 
-    private static String contradiction(GivenValue before, GivenValue given) {
+    private static String contradiction(RawConfigValue before, RawConfigValue given) {
         return given.where()
                 + ": "
                 + given.key()
@@ -57,7 +57,7 @@ final class ConfigValues {
                 + "': set it only once";
     }
 
-    private void add(GivenValue given, List<String> problems) {
+    private void add(RawConfigValue given, List<String> problems) {
         Optional<ConfigKey<?>> key = ConfigTable.named(given.key());
         if (key.isEmpty()) {
             problems.add(unknown(given));
@@ -85,9 +85,9 @@ final class ConfigValues {
         return key.problemWith(value);
     }
 
-    private static String unknown(GivenValue given) {
+    private static String unknown(RawConfigValue given) {
         String suggestion =
-                Suggestion.nearest(given.key(), ConfigTable.names())
+                SpellingSuggestion.nearest(given.key(), ConfigTable.names())
                         .map(name -> ": did you mean '" + name + "'?")
                         .orElse(": see docs/reference/configuration.md for all keys");
         return given.where() + ": there is no key '" + given.key() + "'" + suggestion;
@@ -116,14 +116,14 @@ final class ConfigValues {
     }
 
     private NodeSetting setting(ConfigKey<?> key) {
-        GivenValue given =
-                winners.getOrDefault(key.name(), new GivenValue(key.name(), key.builtIn(), ""));
+        RawConfigValue given =
+                winners.getOrDefault(key.name(), new RawConfigValue(key.name(), key.builtIn(), ""));
         return new NodeSetting(key.name(), given.value(), given.where(), key.documentation());
     }
 
     /** Returns key, value and source, for error messages. */
     String describe(ConfigKey<?> key) {
-        GivenValue given = winners.get(key.name());
+        RawConfigValue given = winners.get(key.name());
         return given == null
                 ? key.name() + " is '" + key.builtIn() + "' (the default)"
                 : key.name() + " is '" + given.value() + "' (" + given.where() + ")";

@@ -58,7 +58,7 @@ record ListenerEntry(
                 words.get(0),
                 address(words.get(1)),
                 Optional.ofNullable(options.get("advertise"))
-                        .flatMap(ValueType.advertisedAddress()::parse),
+                        .flatMap(ConfigValueType.advertisedAddress()::parse),
                 Optional.ofNullable(options.get("security")).map(ListenerEntry::protocol));
     }
 

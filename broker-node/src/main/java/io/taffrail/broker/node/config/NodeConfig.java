@@ -28,7 +28,7 @@ import java.util.Set;
  */
 public record NodeConfig(
         int nodeId,
-        Set<Role> roles,
+        Set<NodeRole> roles,
         Optional<String> rack,
         ListenConfig listen,
         List<ControllerAddress> controllers,
@@ -69,7 +69,7 @@ public record NodeConfig(
                                 file.map(path -> YamlSource.read(path, problems))
                                         .orElse(List.of())),
                         problems);
-        Conflicts.find(values, problems);
+        ConfigConflicts.find(values, problems);
         if (!problems.isEmpty()) {
             throw new ConfigException(problems);
         }
@@ -77,7 +77,7 @@ public record NodeConfig(
     }
 
     /** Returns whether this node has a role. */
-    public boolean has(Role role) {
+    public boolean has(NodeRole role) {
         return roles.contains(role);
     }
 }

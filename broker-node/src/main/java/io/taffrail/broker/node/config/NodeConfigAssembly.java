@@ -30,7 +30,7 @@ record NodeConfigAssembly(ConfigValues values, MemoryPlan memory) {
                 values.get(ConfigTable.SESSION_TIMEOUT),
                 topics(),
                 storage(),
-                TierKeys.assemble(values, memory),
+                TierConfigKeys.assemble(values, memory),
                 new ReplicationConfig(
                         values.get(ConfigTable.REPLICA_LAG),
                         values.get(ConfigTable.CATCH_UP_RATE),
@@ -47,7 +47,7 @@ record NodeConfigAssembly(ConfigValues values, MemoryPlan memory) {
                 new TracesConfig(
                         values.get(ConfigTable.TRACES_ENDPOINT),
                         values.get(ConfigTable.TRACES_RATIO)),
-                SecurityKeys.assemble(values),
+                SecurityConfigKeys.assemble(values),
                 values.settings());
     }
 
@@ -58,11 +58,11 @@ record NodeConfigAssembly(ConfigValues values, MemoryPlan memory) {
     }
 
     /** Returns the roles of a node with {@code roles=auto}. */
-    private Set<Role> rolesByList() {
+    private Set<NodeRole> rolesByList() {
         int nodeId = values.get(ConfigTable.NODE_ID);
         return controllers().stream().anyMatch(each -> each.id() == nodeId)
-                ? EnumSet.allOf(Role.class)
-                : EnumSet.of(Role.BROKER);
+                ? EnumSet.allOf(NodeRole.class)
+                : EnumSet.of(NodeRole.BROKER);
     }
 
     private ListenConfig listen() {
@@ -71,7 +71,7 @@ record NodeConfigAssembly(ConfigValues values, MemoryPlan memory) {
                 AdvertisedApi.of(values),
                 values.get(ConfigTable.RAFT_LISTEN),
                 values.get(ConfigTable.HTTP_LISTEN),
-                KafkaKeys.assemble(values));
+                KafkaConfigKeys.assemble(values));
     }
 
     private List<ControllerAddress> controllers() {
@@ -83,7 +83,7 @@ record NodeConfigAssembly(ConfigValues values, MemoryPlan memory) {
         HostPort raft = values.get(ConfigTable.RAFT_LISTEN);
         return new ControllerAddress(
                 values.get(ConfigTable.NODE_ID),
-                Hosts.isWildcard(raft.host()) ? "127.0.0.1" : raft.host(),
+                HostAddressChecks.isWildcard(raft.host()) ? "127.0.0.1" : raft.host(),
                 raft.port(),
                 values.get(ConfigTable.API_LISTEN).port());
     }
@@ -125,7 +125,7 @@ record NodeConfigAssembly(ConfigValues values, MemoryPlan memory) {
         return new ApiLimits(
                 values.get(ConfigTable.MAX_CONNECTIONS),
                 values.get(ConfigTable.MAX_ADDRESS_CONNECTIONS)
-                        .orElse(SecurityKeys.isOpen(values) ? Integer.MAX_VALUE : 1000),
+                        .orElse(SecurityConfigKeys.isOpen(values) ? Integer.MAX_VALUE : 1000),
                 values.get(ConfigTable.MAX_STREAMS),
                 Math.toIntExact(values.get(ConfigTable.MAX_REQUEST)),
                 values.get(ConfigTable.CONNECTION_AGE),

@@ -37,22 +37,22 @@ public final class RelativePaths {
      * Returns the values of a configuration file, with full paths for the files that exist only
      * beside it.
      */
-    static List<GivenValue> resolve(Path file, List<GivenValue> values) {
+    static List<RawConfigValue> resolve(Path file, List<RawConfigValue> values) {
         return values.stream().map(given -> resolve(file, given)).toList();
     }
 
-    private static GivenValue resolve(Path file, GivenValue given) {
+    private static RawConfigValue resolve(Path file, RawConfigValue given) {
         if (given.value().startsWith(HERE)
                 && (READ.contains(given.key()) || WRITTEN.contains(given.key()))) {
             File named = new File(folderOf(file).toFile(), given.value().substring(HERE.length()));
-            return new GivenValue(given.key(), named.toString(), given.where());
+            return new RawConfigValue(given.key(), named.toString(), given.where());
         }
         if (!isMissing(given.key(), given.value())) {
             return given;
         }
         File beside = new File(folderOf(file).toFile(), given.value());
         return beside.exists()
-                ? new GivenValue(given.key(), beside.toString(), given.where())
+                ? new RawConfigValue(given.key(), beside.toString(), given.where())
                 : given;
     }
 

@@ -31,7 +31,7 @@ import org.yaml.snakeyaml.nodes.SequenceNode;
 final class YamlSource {
     private final Path file;
     private final List<String> problems;
-    private final List<GivenValue> given = new ArrayList<>();
+    private final List<RawConfigValue> given = new ArrayList<>();
     private final Set<Node> seen = new HashSet<>(); // a node that comes again is an alias
 
     private YamlSource(Path file, List<String> problems) {
@@ -39,7 +39,7 @@ final class YamlSource {
         this.problems = problems;
     }
 
-    static List<GivenValue> read(Path file, List<String> problems) {
+    static List<RawConfigValue> read(Path file, List<String> problems) {
         try {
             YamlSource source = new YamlSource(file, problems);
             source.parse(Files.readAllBytes(file));
@@ -108,13 +108,13 @@ final class YamlSource {
 
     private void readValue(String key, Node value, String where) {
         if (!seen.add(value)) {
-            given.add(new GivenValue(key, refuseAlias(key, value, where), where));
+            given.add(new RawConfigValue(key, refuseAlias(key, value, where), where));
         } else if (value instanceof MappingNode map) {
             readMap(key + ".", map);
         } else if (value instanceof SequenceNode list) {
-            given.add(new GivenValue(key, join(key, list, where), where));
+            given.add(new RawConfigValue(key, join(key, list, where), where));
         } else if (!YamlNodes.isNull(value) || !ConfigTable.isPrefix(key)) {
-            given.add(new GivenValue(key, text((ScalarNode) value), where));
+            given.add(new RawConfigValue(key, text((ScalarNode) value), where));
         } // else: a section in which every line is commented out
     }
 

@@ -14,22 +14,22 @@ import java.util.Set;
  */
 final class InheritedReservations {
     private final TaskTable table;
-    private final Workers workers;
-    private final Feeding feeding;
-    private final Set<Lane> lanes = new LinkedHashSet<>();
+    private final WorkerRegistry workers;
+    private final TaskIntake feeding;
+    private final Set<QueuePartitionState> lanes = new LinkedHashSet<>();
 
     /** Time from which any stream of a worker speaks for it. */
     private final long patientUntilMs;
 
-    InheritedReservations(TaskTable table, Workers workers, Feeding feeding, long nowMs) {
+    InheritedReservations(TaskTable table, WorkerRegistry workers, TaskIntake feeding, long nowMs) {
         this.table = table;
         this.workers = workers;
         this.feeding = feeding;
-        this.patientUntilMs = nowMs + Workers.SEARCH_MS;
+        this.patientUntilMs = nowMs + WorkerRegistry.SEARCH_MS;
     }
 
     /** Takes a lane from the log. */
-    void restore(Lane lane, long nowMs) {
+    void restore(QueuePartitionState lane, long nowMs) {
         lane.reservation()
                 .ifPresent(reservation -> {
                     lanes.add(lane);
@@ -42,7 +42,7 @@ final class InheritedReservations {
         lanes.removeIf(lane -> lane.reservation().isEmpty() || !table.has(lane));
     }
 
-    private List<Lane> lanesOf(Holder caller) {
+    private List<QueuePartitionState> lanesOf(WorkerIdentity caller) {
         prune();
         return lanes.stream()
                 .filter(lane -> of(lane).holder().workerId() == caller.workerId())
@@ -50,7 +50,7 @@ final class InheritedReservations {
                 .toList();
     }
 
-    private static Reservation of(Lane lane) {
+    private static TaskReservation of(QueuePartitionState lane) {
         return lane.reservation().orElseThrow();
     }
 
@@ -58,7 +58,7 @@ final class InheritedReservations {
      * Returns the grant from which a worker must get none yet, if there is one. A higher one would
      * hide whether it has this one (Q4).
      */
-    Optional<Grant> limitOf(Worker worker) {
+    Optional<TaskGrant> limitOf(WorkerSession worker) {
         return lanes.isEmpty()
                 ? Optional.empty()
                 : lanesOf(worker.holder.orElseThrow()).stream()
@@ -69,8 +69,8 @@ final class InheritedReservations {
     /**
      * Takes the last grant that a stream has received. One below {@code after} is an old stream.
      */
-    void onPoll(Poll poll, long nowMs) {
-        for (Lane lane : lanesOf(poll.holder())) {
+    void onPoll(WorkerPoll poll, long nowMs) {
+        for (QueuePartitionState lane : lanesOf(poll.holder())) {
             if (!of(lane).after().isAfter(poll.received()) || nowMs >= patientUntilMs) {
                 decide(lane, poll.received(), nowMs);
             }
@@ -78,13 +78,13 @@ final class InheritedReservations {
     }
 
     /** Takes the last grant that a worker will run. */
-    void onStop(Holder holder, Grant received, long nowMs) {
+    void onStop(WorkerIdentity holder, TaskGrant received, long nowMs) {
         lanesOf(holder).forEach(lane -> decide(lane, received, nowMs));
     }
 
     /** Takes a task that a worker settles, perhaps before it has polled. */
     void onOutcome(TaskId id, Optional<String> principal, long nowMs) {
-        Lane lane = lanes.isEmpty() ? null : table.lanes().get(id.partition());
+        QueuePartitionState lane = lanes.isEmpty() ? null : table.lanes().get(id.partition());
         if (isInherited(lane)
                 && idOf(lane).equals(id)
                 && !of(lane).holder().isForeignTo(principal)) {
@@ -93,23 +93,23 @@ final class InheritedReservations {
     }
 
     /** Tells the worker that it has lost the task, if it has it (Q13). */
-    void beforeReset(Lane lane) {
+    void beforeReset(QueuePartitionState lane) {
         if (isInherited(lane)) {
             workers.find(of(lane).holder().workerId())
                     .ifPresent(worker -> workers.addLost(worker, idOf(lane)));
         }
     }
 
-    private boolean isInherited(Lane lane) {
+    private boolean isInherited(QueuePartitionState lane) {
         return lanes.contains(lane) && lane.reservation().isPresent();
     }
 
-    private static TaskId idOf(Lane lane) {
+    private static TaskId idOf(QueuePartitionState lane) {
         return new TaskId(lane.partition, lane.offset(), of(lane).grant());
     }
 
-    private void decide(Lane lane, Grant received, long nowMs) {
-        Reservation reservation = of(lane);
+    private void decide(QueuePartitionState lane, TaskGrant received, long nowMs) {
+        TaskReservation reservation = of(lane);
         lanes.remove(lane);
         if (received.equals(reservation.grant())) {
             hold(table.openUnread(lane), reservation, nowMs);
@@ -121,11 +121,11 @@ final class InheritedReservations {
 
     /** Lets the workers hold the reserved records that have been read. Q4 sends them if need be. */
     void holdRead(long nowMs) {
-        for (Lane lane : List.copyOf(lanes)) {
+        for (QueuePartitionState lane : List.copyOf(lanes)) {
             if (feeding.hasReservedRecord(lane)) {
-                Reservation reservation = of(lane);
+                TaskReservation reservation = of(lane);
                 boolean isGone = workers.find(reservation.holder().workerId()).isEmpty();
-                Task task = feeding.open(lane);
+                OpenTask task = feeding.open(lane);
                 hold(task, reservation, nowMs);
                 if (isGone) {
                     table.orphan(task);
@@ -134,8 +134,8 @@ final class InheritedReservations {
         }
     }
 
-    private void hold(Task task, Reservation reservation, long nowMs) {
-        Worker worker =
+    private void hold(OpenTask task, TaskReservation reservation, long nowMs) {
+        WorkerSession worker =
                 workers.find(reservation.holder().workerId())
                         .orElseGet(() -> workers.missing(reservation.holder(), nowMs));
         table.hold(task, worker, reservation.grant(), nowMs);

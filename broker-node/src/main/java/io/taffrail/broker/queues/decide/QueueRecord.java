@@ -24,20 +24,20 @@ public sealed interface QueueRecord {
     record OfRange(String queue, PartitionId partition, int number, Optional<Marks> value)
             implements QueueRecord {}
 
-    record OfLastDue(String queue, PartitionId partition, Optional<Mark> value)
+    record OfLastDue(String queue, PartitionId partition, Optional<ScheduledTask> value)
             implements QueueRecord {}
 
-    record OfSkip(String queue, PartitionId partition, long offset, Optional<Skip> value)
+    record OfSkip(String queue, PartitionId partition, long offset, Optional<CursorSkip> value)
             implements QueueRecord {}
 
     record OfHistoryStart(String queue, PartitionId partition, OptionalLong offset)
             implements QueueRecord {}
 
-    /** Page of {@link Endings}. Nobody changes its bits. */
+    /** Page of {@link TaskOutcomeHistory}. Nobody changes its bits. */
     record OfEndings(String queue, PartitionId partition, long number, Optional<BitSet> value)
             implements QueueRecord {}
 
-    /** Page of {@link LetterLinks}. */
+    /** Page of {@link DeadLetterIndex}. */
     record OfLinks(
             String queue, PartitionId partition, long number, Optional<ImmutableLongArray> value)
             implements QueueRecord {}
@@ -50,12 +50,12 @@ public sealed interface QueueRecord {
      * @param deadExpired number of dead letters that were deleted before a redrive
      */
     record Entry(
-            QueueSettings settings,
+            TaskQueueSettings settings,
             long dead,
             long expired,
             long deadExpired,
             long cancelled,
-            Controls controls) {}
+            QueueDeliveryControls controls) {}
 
     /**
      * Progress in a partition. Each record below it is open or finished.
@@ -64,17 +64,17 @@ public sealed interface QueueRecord {
      * @param limit for the dead topic, the offset up to which it is read (Q11)
      */
     record Cursor(
-            Grant generation,
+            TaskGrant generation,
             LogPosition position,
             OptionalLong limit,
             Seen seen,
-            Optional<Reservation> reservation) {
+            Optional<TaskReservation> reservation) {
         /** Creates a cursor without a reservation. */
-        Cursor(Grant generation, LogPosition position, OptionalLong limit, Seen seen) {
+        Cursor(TaskGrant generation, LogPosition position, OptionalLong limit, Seen seen) {
             this(generation, position, limit, seen, Optional.empty());
         }
 
-        Cursor with(Optional<Reservation> next) {
+        Cursor with(Optional<TaskReservation> next) {
             return new Cursor(generation, position, limit, seen, next);
         }
 
@@ -112,8 +112,8 @@ public sealed interface QueueRecord {
     }
 
     /** Open tasks. They count only in the cursor's generation, and below its position. */
-    record Page(Grant generation, List<StoredTask> tasks) {}
+    record Page(TaskGrant generation, List<StoredTask> tasks) {}
 
     /** Scheduled jobs. They count where the tasks of a page would. */
-    record Marks(Grant generation, Range range) {}
+    record Marks(TaskGrant generation, ScheduledTaskRange range) {}
 }

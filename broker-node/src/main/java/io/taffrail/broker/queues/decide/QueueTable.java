@@ -29,15 +29,15 @@ public final class QueueTable {
     static final class Parts {
         final SortedMap<Integer, QueueRecord.Page> pages = new TreeMap<>();
         final SortedMap<Integer, QueueRecord.Marks> ranges = new TreeMap<>();
-        final SortedMap<Long, Skip> skips = new TreeMap<>();
-        Optional<Mark> lastDue = Optional.empty();
+        final SortedMap<Long, CursorSkip> skips = new TreeMap<>();
+        Optional<ScheduledTask> lastDue = Optional.empty();
         final SortedMap<Long, BitSet> endings = new TreeMap<>();
         OptionalLong historyStart = OptionalLong.empty();
         final SortedMap<Long, ImmutableLongArray> links = new TreeMap<>();
 
         void deleteHistory(String queue, PartitionId partition, List<QueueRecord> records) {
             if (historyStart.isPresent() || !endings.isEmpty()) {
-                Endings.addDeletion(queue, partition, endings.keySet(), records);
+                TaskOutcomeHistory.addDeletion(queue, partition, endings.keySet(), records);
             }
         }
 

@@ -12,7 +12,7 @@ import java.util.Optional;
 final class QueueWrites {
     private final String name;
     private final TaskTable table;
-    private final Lanes lanes;
+    private final QueuePartitionLifecycle lanes;
     private final QueueMemory.Accounts memory;
     private QueueRecord.Entry stored;
 
@@ -20,7 +20,7 @@ final class QueueWrites {
             String name,
             QueueRecord.Entry stored,
             TaskTable table,
-            Lanes lanes,
+            QueuePartitionLifecycle lanes,
             QueueMemory.Accounts memory) {
         this.name = name;
         this.stored = stored;
@@ -35,13 +35,13 @@ final class QueueWrites {
             stored = table.entry();
             records.add(new QueueRecord.OfQueue(name, Optional.of(stored)));
         }
-        for (Lane lane : lanes.takeRemoved()) {
+        for (QueuePartitionState lane : lanes.takeRemoved()) {
             lane.takeDeletion(name, records);
             table.endings().takeDeletion(name, lane.partition, records);
         }
         table.endings().takeRecords(name, records);
         table.links().takeRecords(name, records);
-        List<Lane> changed = table.takeChanged();
+        List<QueuePartitionState> changed = table.takeChanged();
         changed.forEach(lane -> lane.takeCancellation(name, records));
         changed.forEach(lane -> lane.takeRecords(name, records));
     }
@@ -50,23 +50,24 @@ final class QueueWrites {
      * Adds the records that delete this queue, and frees its memory. Returns what stays in the log
      * for a successor (Q11).
      */
-    List<LeftCursors.Left> takeDeletion(int featureLevel, List<QueueRecord> records) {
+    List<DeletedQueueCursors.Left> takeDeletion(int featureLevel, List<QueueRecord> records) {
         lanes.endRedrive();
         table.links().forgetBelow(Long.MAX_VALUE);
         takeRecords(records);
-        List<LeftCursors.Left> left = new ArrayList<>();
+        List<DeletedQueueCursors.Left> left = new ArrayList<>();
         List<QueueRecord> cursors = new ArrayList<>();
         List<QueueRecord> rest = new ArrayList<>();
-        for (Lane lane : table.lanes().values()) {
+        for (QueuePartitionState lane : table.lanes().values()) {
             if (lane.isOfDeadTopic()) {
                 table.dropFrom(lane, 0);
                 table.endings().takeDeletion(name, lane.partition, rest);
-                left.add(LeftCursors.lettersOf(name, lane));
+                left.add(DeletedQueueCursors.lettersOf(name, lane));
             } else {
-                LeftCursors.Left jobs =
-                        LeftCursors.jobsOf(name, lane, table.endings().release(lane.partition));
+                DeletedQueueCursors.Left jobs =
+                        DeletedQueueCursors.jobsOf(
+                                name, lane, table.endings().release(lane.partition));
                 if (featureLevel >= FeatureLevel.LEFT_DELAYS) {
-                    jobs.parts().skips.putAll(LeftCursors.delaysOf(lane, table.wallMs()));
+                    jobs.parts().skips.putAll(DeletedQueueCursors.delaysOf(lane, table.wallMs()));
                 }
                 left.add(jobs);
                 cursors.add(jobs.toRecord());
@@ -88,9 +89,12 @@ final class QueueWrites {
 
     /** Returns whether a deletion would leave too many runs of ended jobs for a successor. */
     boolean isTooScattered() {
-        long room = LeftCursors.MAX_RUNS;
-        for (Lane lane : table.lanes().values()) {
-            room -= lane.isOfDeadTopic() ? 0 : LeftCursors.unfinishedOf(lane).asRanges().size();
+        long room = DeletedQueueCursors.MAX_RUNS;
+        for (QueuePartitionState lane : table.lanes().values()) {
+            room -=
+                    lane.isOfDeadTopic()
+                            ? 0
+                            : DeletedQueueCursors.unfinishedOf(lane).asRanges().size();
             if (room < 0) {
                 return true;
             }

@@ -21,8 +21,8 @@ public record StoredTask(
         int losses,
         long dueMs,
         long pauseMs,
-        Optional<Holder> holder,
-        Grant grant) {
+        Optional<WorkerIdentity> holder,
+        TaskGrant grant) {
     /** State of an open task. */
     public enum State {
         /** The task is new, or its worker has returned it. */
@@ -46,6 +46,6 @@ public record StoredTask(
                 dueMs,
                 0,
                 Optional.empty(),
-                Grant.NONE);
+                TaskGrant.NONE);
     }
 }

@@ -4,4 +4,4 @@ package io.taffrail.broker.queues.decide;
 import io.taffrail.broker.coordinator.state.PartitionId;
 
 /** Name of one delivery of a record. */
-public record TaskId(PartitionId partition, long offset, Grant grant) {}
+public record TaskId(PartitionId partition, long offset, TaskGrant grant) {}

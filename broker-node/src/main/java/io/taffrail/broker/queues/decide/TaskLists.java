@@ -15,18 +15,18 @@ import java.util.TreeSet;
  * the {@link TaskTable}.
  */
 final class TaskLists {
-    private final NavigableSet<Task> sleeping =
+    private final NavigableSet<OpenTask> sleeping =
             new TreeSet<>(
-                    Comparator.<Task>comparingLong(task -> task.dueMs)
+                    Comparator.<OpenTask>comparingLong(task -> task.dueMs)
                             .thenComparingLong(task -> task.offset)
                             .thenComparing(task -> task.lane.partition));
-    private final Set<Task> withheld = new LinkedHashSet<>();
-    private final Set<Task> ready = new LinkedHashSet<>();
-    private final Set<Task> readySuspects = new LinkedHashSet<>();
-    private final Set<Task> toBury = new LinkedHashSet<>();
+    private final Set<OpenTask> withheld = new LinkedHashSet<>();
+    private final Set<OpenTask> ready = new LinkedHashSet<>();
+    private final Set<OpenTask> readySuspects = new LinkedHashSet<>();
+    private final Set<OpenTask> toBury = new LinkedHashSet<>();
 
     /** Moves a task to the list that its state calls for, or out of all lists. */
-    void place(Task task, long wallMs) {
+    void place(OpenTask task, long wallMs) {
         remove(task);
         task.list = listOf(task, wallMs);
         if (task.list != null) {
@@ -40,7 +40,7 @@ final class TaskLists {
         task.lane.resting += task.rests ? 1 : 0;
     }
 
-    static void remove(Task task) {
+    static void remove(OpenTask task) {
         task.lane.resting -= task.rests ? 1 : 0;
         task.rests = false;
         if (task.list != null) {
@@ -49,7 +49,7 @@ final class TaskLists {
         }
     }
 
-    private Set<Task> listOf(Task task, long wallMs) {
+    private Set<OpenTask> listOf(OpenTask task, long wallMs) {
         if (task.state == State.HELD) {
             return task.inTransit && task.record == null ? task.lane.needed : null;
         }
@@ -79,8 +79,8 @@ final class TaskLists {
     }
 
     /** Returns the next task for a worker, or null. Suspects come first, if it may take one. */
-    Task nextReady(boolean takesSuspect) {
-        Set<Task> from = takesSuspect && !readySuspects.isEmpty() ? readySuspects : ready;
+    OpenTask nextReady(boolean takesSuspect) {
+        Set<OpenTask> from = takesSuspect && !readySuspects.isEmpty() ? readySuspects : ready;
         return from.isEmpty() ? null : from.iterator().next();
     }
 
@@ -90,7 +90,7 @@ final class TaskLists {
     }
 
     /** Keeps a clock that is behind the one that began a pause from making it longer (Q9). */
-    void limitPause(Task task, long wallMs) {
+    void limitPause(OpenTask task, long wallMs) {
         if (task.pauseMs > 0 && task.dueMs - wallMs > task.pauseMs) {
             remove(task); // before its time changes its place in the order
             task.dueMs = wallMs + task.pauseMs;
@@ -98,11 +98,11 @@ final class TaskLists {
         }
     }
 
-    List<Task> withheld() {
+    List<OpenTask> withheld() {
         return List.copyOf(withheld);
     }
 
-    boolean isReady(Task task) {
+    boolean isReady(OpenTask task) {
         return ready.contains(task);
     }
 
@@ -118,7 +118,7 @@ final class TaskLists {
         return !toBury.isEmpty();
     }
 
-    Task nextDeadLetter() {
+    OpenTask nextDeadLetter() {
         return toBury.iterator().next();
     }
 }

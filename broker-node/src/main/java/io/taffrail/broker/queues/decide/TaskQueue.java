@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.queues.decide;
 
-import io.taffrail.broker.coordinator.state.Hold;
-import io.taffrail.broker.coordinator.state.Moment;
+import io.taffrail.broker.coordinator.state.DecisionTime;
 import io.taffrail.broker.coordinator.state.PartitionId;
+import io.taffrail.broker.coordinator.state.RetentionHold;
 import io.taffrail.broker.queues.decide.StoredTask.State;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -19,45 +19,45 @@ import java.util.function.Predicate;
  */
 public final class TaskQueue {
     private final String name;
-    private final Grants grants;
+    private final TaskGrantSequence grants;
     private final QueueMemory.Accounts memory;
-    private final Workers workers;
+    private final WorkerRegistry workers;
     private final TaskTable table;
-    private final Scheduling scheduling;
-    private final Feeding feeding;
+    private final TaskSchedulingDecisions scheduling;
+    private final TaskIntake feeding;
     private final InheritedReservations inherited;
-    private final Dealing dealing;
-    private final Settlements settlements;
-    private final Jobs jobs;
-    private final Burials burials;
-    private final Lanes lanes;
+    private final TaskDispatch dealing;
+    private final TaskSettlementDecisions settlements;
+    private final TaskAdminDecisions jobs;
+    private final DeadLetterAppends burials;
+    private final QueuePartitionLifecycle lanes;
     private final QueueWrites writes;
 
     TaskQueue(
             String name,
             QueueRecord.Entry entry,
-            Grants grants,
+            TaskGrantSequence grants,
             QueueMemory.Accounts memory,
-            Moment now) {
+            DecisionTime now) {
         this.name = name;
         this.grants = grants;
         this.memory = memory;
-        this.workers = new Workers(memory);
+        this.workers = new WorkerRegistry(memory);
         this.table = new TaskTable(entry, memory, workers, now.wallMs());
-        this.scheduling = new Scheduling(table);
-        this.feeding = new Feeding(table, scheduling, workers, memory.records());
+        this.scheduling = new TaskSchedulingDecisions(table);
+        this.feeding = new TaskIntake(table, scheduling, workers, memory.records());
         this.inherited = new InheritedReservations(table, workers, feeding, now.ms());
         this.dealing =
-                new Dealing(
+                new TaskDispatch(
                         table, scheduling, workers, feeding, grants, inherited, memory.records());
-        this.settlements = new Settlements(table, workers, grants);
-        this.jobs = new Jobs(table, workers, feeding, inherited);
-        this.burials = new Burials(table);
-        this.lanes = new Lanes(table, feeding, inherited, grants, memory);
+        this.settlements = new TaskSettlementDecisions(table, workers, grants);
+        this.jobs = new TaskAdminDecisions(table, workers, feeding, inherited);
+        this.burials = new DeadLetterAppends(table);
+        this.lanes = new QueuePartitionLifecycle(table, feeding, inherited, grants, memory);
         this.writes = new QueueWrites(name, entry, table, lanes, memory);
     }
 
-    Lanes lanes() {
+    QueuePartitionLifecycle lanes() {
         return lanes;
     }
 
@@ -65,7 +65,7 @@ public final class TaskQueue {
         return writes;
     }
 
-    /** Calls {@link Totals#uncount}. */
+    /** Calls {@link UnsuccessfulTaskCounts#uncount}. */
     void uncount(QueueRecord.Entry before, boolean isOfDeadTopic) {
         table.totals().uncount(before, isOfDeadTopic);
     }
@@ -73,7 +73,7 @@ public final class TaskQueue {
     // Workers
 
     /** Lets a poll wait for {@link #deal}. Returns why it must not. */
-    public Optional<LogFailure> poll(Poll poll, Moment now) {
+    public Optional<LogFailure> poll(WorkerPoll poll, DecisionTime now) {
         Optional<LogFailure> refusal =
                 grants.refusalOf(poll.received()).or(() -> workers.attend(poll, now.ms()));
         if (refusal.isEmpty()) {
@@ -87,38 +87,38 @@ public final class TaskQueue {
      *
      * @param mayRun false if the worker's connection was closed
      */
-    public void leave(Holder holder, long stream, boolean mayRun, Moment now) {
+    public void leave(WorkerIdentity holder, long stream, boolean mayRun, DecisionTime now) {
         workers.leave(holder, stream, mayRun, now.ms());
     }
 
     /** Returns why an outcome does not count, or empty if it does or has counted before (Q5). */
     public Optional<LogFailure> settle(
-            TaskId id, Outcome outcome, Optional<String> principal, Moment now) {
+            TaskId id, TaskAttemptOutcome outcome, Optional<String> principal, DecisionTime now) {
         table.at(now.wallMs());
         inherited.onOutcome(id, principal, now.ms());
         return settlements.settle(id, outcome, principal);
     }
 
     /** Lets the lost tasks that a worker still runs take its room again (Q3). */
-    public void onRunning(Holder holder, Grant received, List<TaskId> running) {
+    public void onRunning(WorkerIdentity holder, TaskGrant received, List<TaskId> running) {
         workers.claimLosses(holder, received, running.stream().filter(this::mayBeLost).toList());
     }
 
     private boolean mayBeLost(TaskId id) {
-        Lane lane = table.lanes().get(id.partition());
-        Task task = lane == null ? null : lane.open.get(id.offset());
+        QueuePartitionState lane = table.lanes().get(id.partition());
+        OpenTask task = lane == null ? null : lane.open.get(id.offset());
         boolean isHeld = task != null && task.state == State.HELD && task.grant.equals(id.grant());
-        return !isHeld && id.grant().isAfter(Grant.NONE) && !id.grant().isAfter(grants.last());
+        return !isHeld && id.grant().isAfter(TaskGrant.NONE) && !id.grant().isAfter(grants.last());
     }
 
     /** Gives a worker no more tasks, and releases those after {@code received}. */
-    public void stop(Holder holder, Grant received, Moment now) {
+    public void stop(WorkerIdentity holder, TaskGrant received, DecisionTime now) {
         inherited.onStop(holder, received, now.ms());
         settlements.stop(holder, received);
     }
 
     /** Ends leases and attempts whose time is over. Must be called several times a second. */
-    public void tick(Moment now) {
+    public void tick(DecisionTime now) {
         table.at(now.wallMs());
         lanes.startNewPartitions();
         boolean hadWorkers = hasWorkers();
@@ -129,7 +129,7 @@ public final class TaskQueue {
     }
 
     /** Returns the answers to polls. */
-    public List<Delivery> deal(Moment now) {
+    public List<TaskDelivery> deal(DecisionTime now) {
         table.at(now.wallMs());
         return dealing.deal(now.ms());
     }
@@ -146,25 +146,25 @@ public final class TaskQueue {
      *
      * @param spareReads number of reads of tasks that may begin beside the first of each partition
      */
-    public List<Read> takeReads(Moment now, int spareReads) {
+    public List<QueueRead> takeReads(DecisionTime now, int spareReads) {
         return feeding.takeReads(now.ms(), spareReads);
     }
 
-    public void onRead(Read read, Read.Result result, Moment now) {
+    public void onRead(QueueRead read, QueueRead.Result result, DecisionTime now) {
         feeding.onRead(read, result, now.ms());
     }
 
     /**
      * Returns the next read that counts the unread records of a partition, if one is needed (Q15).
      */
-    public Optional<Read> nextCensusRead(PartitionId partition, long stableEnd) {
+    public Optional<QueueRead> nextCensusRead(PartitionId partition, long stableEnd) {
         return Optional.ofNullable(table.lanes().get(partition))
                 .flatMap(lane -> lane.nextCensusRead(stableEnd, hasWorkers()));
     }
 
     /** Takes the answer to that read. Returns whether another read may add more. */
-    public boolean onCensusRead(Read read, Read.Result result) {
-        Lane lane = table.lanes().get(read.partition());
+    public boolean onCensusRead(QueueRead read, QueueRead.Result result) {
+        QueuePartitionState lane = table.lanes().get(read.partition());
         return lane != null && lane.onCensusRead(read, result, settings());
     }
 
@@ -187,48 +187,48 @@ public final class TaskQueue {
      * expired (Q12).
      */
     public void onPolicy(boolean isCompacted) {
-        for (Lane lane : table.lanes().values()) {
+        for (QueuePartitionState lane : table.lanes().values()) {
             table.see(lane, lane.seen().withPolicy(isCompacted && !lane.isOfDeadTopic()));
         }
     }
 
-    /** Calls {@link Burials#takeDeadLetters}. */
-    public List<DeadLetter> takeDeadLetters() {
+    /** Calls {@link DeadLetterAppends#takeDeadLetters}. */
+    public List<PendingDeadLetter> takeDeadLetters() {
         return burials.takeDeadLetters();
     }
 
-    /** Calls {@link Burials#onBuried}. */
+    /** Calls {@link DeadLetterAppends#onBuried}. */
     public void onBuried(TaskId id, long letterOffset) {
         burials.onBuried(id, letterOffset);
     }
 
-    /** Calls {@link Burials#onUnburied}. */
+    /** Calls {@link DeadLetterAppends#onUnburied}. */
     public void onUnburied(TaskId id, LogFailure why) {
         burials.onUnburied(id, why);
     }
 
     // Operators and topics
 
-    public QueueSettings settings() {
+    public TaskQueueSettings settings() {
         return table.settings();
     }
 
-    public Controls controls() {
+    public QueueDeliveryControls controls() {
         return table.controls();
     }
 
-    public void control(Controls wanted) {
+    public void control(QueueDeliveryControls wanted) {
         table.controls(wanted);
     }
 
     /** Returns the single jobs, as of this time. */
-    public Jobs jobs(Moment now) {
+    public TaskAdminDecisions jobs(DecisionTime now) {
         table.at(now.wallMs());
         return jobs;
     }
 
     /** Changes the settings. Returns why not, if a fixed one differs. */
-    public Optional<LogFailure> alter(QueueSettings wanted) {
+    public Optional<LogFailure> alter(TaskQueueSettings wanted) {
         Optional<LogFailure> refusal = refusalOf(wanted);
         if (refusal.isEmpty()) {
             table.settings(wanted);
@@ -237,8 +237,8 @@ public final class TaskQueue {
     }
 
     /** Returns why {@link #alter} would refuse. */
-    public Optional<LogFailure> refusalOf(QueueSettings wanted) {
-        QueueSettings present = settings();
+    public Optional<LogFailure> refusalOf(TaskQueueSettings wanted) {
+        TaskQueueSettings present = settings();
         if (!wanted.topic().equals(present.topic())
                 || !wanted.deadTopic().equals(present.deadTopic())
                 || wanted.ordered() != present.ordered()) {
@@ -254,29 +254,30 @@ public final class TaskQueue {
     /** Lets a partition of the dead topic be read up to {@code endOffset} (Q11). */
     public void redrive(PartitionId partition, long endOffset) {
         Optional.ofNullable(table.lanes().get(partition))
-                .filter(Lane::isOfDeadTopic)
+                .filter(QueuePartitionState::isOfDeadTopic)
                 .ifPresent(lane -> {
                     lane.raiseLimit(endOffset);
                     table.markChanged(lane);
                 });
     }
 
-    /** Calls {@link Lanes#reset}. */
+    /** Calls {@link QueuePartitionLifecycle#reset}. */
     public void reset(PartitionId partition, LogPosition position) {
         lanes.reset(partition, position);
     }
 
     /** Returns the plan for repeating the jobs of a partition from a position on. */
-    public Replay replay(PartitionId partition, LogPosition position) {
-        return new Replay(table, inherited, feeding, jobs, table.lanes().get(partition), position);
+    public QueueReplay replay(PartitionId partition, LogPosition position) {
+        return new QueueReplay(
+                table, inherited, feeding, jobs, table.lanes().get(partition), position);
     }
 
-    /** Calls {@link Lanes#endRedrive}. */
+    /** Calls {@link QueuePartitionLifecycle#endRedrive}. */
     public void endRedrive() {
         lanes.endRedrive();
     }
 
-    /** Calls {@link Lanes#follow}. */
+    /** Calls {@link QueuePartitionLifecycle#follow}. */
     public void follow(
             List<PartitionId> ofTopic,
             List<PartitionId> ofDeadTopic,
@@ -288,22 +289,24 @@ public final class TaskQueue {
      * Returns what this queue needs of a partition (H2). It needs all of one that it does not know
      * yet, because its metadata may be older than the leader's.
      */
-    Optional<Hold> holdOn(
+    Optional<RetentionHold> holdOn(
             String topic, PartitionId partition, NavigableMap<Integer, Long> epochStarts) {
         if (!topic.equals(settings().topic()) && !topic.equals(settings().deadTopic())) {
             return Optional.empty();
         }
-        Lane lane = table.lanes().get(partition);
-        return Optional.of(new Hold(lane == null ? 0 : lane.heldOffset(epochStarts), name));
+        QueuePartitionState lane = table.lanes().get(partition);
+        return Optional.of(
+                new RetentionHold(lane == null ? 0 : lane.heldOffset(epochStarts), name));
     }
 
-    public List<QueueFigures.Partition> partitions() {
-        return table.lanes().values().stream().map(Lane::figures).toList();
+    public List<QueueStatistics.Partition> partitions() {
+        return table.lanes().values().stream().map(QueuePartitionState::figures).toList();
     }
 
     /** Returns the state. Takes time in proportion to the open tasks. */
-    public QueueFigures figures() {
-        return new Tally(table, workers, feeding).figures(lanes.awaitsMemory(), burials.failure());
+    public QueueStatistics figures() {
+        return new QueueStatisticsCollector(table, workers, feeding)
+                .figures(lanes.awaitsMemory(), burials.failure());
     }
 
     boolean isInUse() {

@@ -22,11 +22,11 @@ final class TaskReads {
      */
     private static final int MAX_GAP = 100;
 
-    private final Lane lane;
-    private final List<Read> running = new ArrayList<>();
+    private final QueuePartitionState lane;
+    private final List<QueueRead> running = new ArrayList<>();
     private long lastOffset = -1;
 
-    TaskReads(Lane lane) {
+    TaskReads(QueuePartitionState lane) {
         this.lane = lane;
     }
 
@@ -43,31 +43,31 @@ final class TaskReads {
     }
 
     /** Returns the first task whose record is needed for a dead letter or a resend. */
-    Optional<Task> nextNeeded() {
+    Optional<OpenTask> nextNeeded() {
         return lane.needed.isEmpty() ? Optional.empty() : firstUncovered(lane.needed.stream());
     }
 
     /**
      * Returns the next task for a worker. Goes round, so that jobs at low offsets starve no others.
      */
-    Optional<Task> nextUnloaded() {
+    Optional<OpenTask> nextUnloaded() {
         if (lane.unloaded.isEmpty()) {
             return Optional.empty();
         }
-        Task last = new Task(lane, StoredTask.untried(lastOffset, 0, 0, 0));
-        Optional<Task> next =
+        OpenTask last = new OpenTask(lane, StoredTask.untried(lastOffset, 0, 0, 0));
+        Optional<OpenTask> next =
                 firstUncovered(lane.unloaded.tailSet(last, false).stream())
                         .or(() -> firstUncovered(lane.unloaded.stream()));
         next.ifPresent(task -> lastOffset = task.offset);
         return next;
     }
 
-    private Optional<Task> firstUncovered(Stream<Task> tasks) {
+    private Optional<OpenTask> firstUncovered(Stream<OpenTask> tasks) {
         return tasks.filter(task -> running.stream().noneMatch(read -> covers(read, task)))
                 .findFirst();
     }
 
-    private static boolean covers(Read read, Task task) {
+    private static boolean covers(QueueRead read, OpenTask task) {
         return task.offset >= read.from().offset()
                 && task.offset - read.from().offset() < read.maxRecords();
     }
@@ -77,9 +77,10 @@ final class TaskReads {
      *
      * @param isOrdered whether to include those that wait for their keys
      */
-    Read begin(long number, Task first, boolean isOrdered) {
+    QueueRead begin(long number, OpenTask first, boolean isOrdered) {
         long last = first.offset;
-        for (Task task : lane.open.subMap(first.offset, first.offset + Read.MAX_RECORDS).values()) {
+        for (OpenTask task :
+                lane.open.subMap(first.offset, first.offset + QueueRead.MAX_RECORDS).values()) {
             if (task.offset - last > MAX_GAP) {
                 break;
             }
@@ -87,8 +88,8 @@ final class TaskReads {
                 last = task.offset;
             }
         }
-        Read read =
-                new Read(
+        QueueRead read =
+                new QueueRead(
                         number,
                         lane.partition,
                         new LogPosition(first.offset, OptionalInt.empty()),
@@ -99,7 +100,7 @@ final class TaskReads {
     }
 
     /** Ends a read. Returns false if it was given up. */
-    boolean end(Read read) {
+    boolean end(QueueRead read) {
         return running.remove(read);
     }
 

@@ -25,26 +25,30 @@ final class TaskTable {
     private static final long SPARE_BYTES = 4 << 20;
 
     private final QueueMemory.Accounts memory;
-    private final Workers workers;
-    private final SortedMap<PartitionId, Lane> lanes = new TreeMap<>();
+    private final WorkerRegistry workers;
+    private final SortedMap<PartitionId, QueuePartitionState> lanes = new TreeMap<>();
     private final TaskLists lists = new TaskLists();
-    private final Endings endings;
-    private final Totals totals;
-    private final LetterLinks links;
-    private final Set<Lane> changed = new LinkedHashSet<>();
-    private QueueSettings settings;
+    private final TaskOutcomeHistory endings;
+    private final UnsuccessfulTaskCounts totals;
+    private final DeadLetterIndex links;
+    private final Set<QueuePartitionState> changed = new LinkedHashSet<>();
+    private TaskQueueSettings settings;
 
-    private Controls controls;
+    private QueueDeliveryControls controls;
 
     private long wallMs;
 
-    TaskTable(QueueRecord.Entry entry, QueueMemory.Accounts memory, Workers workers, long wallMs) {
+    TaskTable(
+            QueueRecord.Entry entry,
+            QueueMemory.Accounts memory,
+            WorkerRegistry workers,
+            long wallMs) {
         this.memory = memory;
         this.workers = workers;
-        this.endings = new Endings(memory.endings());
+        this.endings = new TaskOutcomeHistory(memory.endings());
         this.settings = entry.settings();
-        this.totals = new Totals(entry, endings);
-        this.links = new LetterLinks(memory.links());
+        this.totals = new UnsuccessfulTaskCounts(entry, endings);
+        this.links = new DeadLetterIndex(memory.links());
         this.controls = entry.controls();
         this.wallMs = wallMs;
     }
@@ -53,33 +57,33 @@ final class TaskTable {
         return totals.entryWith(settings, controls);
     }
 
-    LetterLinks links() {
+    DeadLetterIndex links() {
         return links;
     }
 
-    Totals totals() {
+    UnsuccessfulTaskCounts totals() {
         return totals;
     }
 
-    Endings endings() {
+    TaskOutcomeHistory endings() {
         return endings;
     }
 
-    Controls controls() {
+    QueueDeliveryControls controls() {
         return controls;
     }
 
-    void controls(Controls changed) {
+    void controls(QueueDeliveryControls changed) {
         controls = changed;
     }
 
-    QueueSettings settings() {
+    TaskQueueSettings settings() {
         return settings;
     }
 
-    void settings(QueueSettings altered) {
+    void settings(TaskQueueSettings altered) {
         if (altered.delayMs() != settings.delayMs()) {
-            lanes.values().forEach(Lane::forgetCensus);
+            lanes.values().forEach(QueuePartitionState::forgetCensus);
         }
         settings = altered;
     }
@@ -100,55 +104,56 @@ final class TaskTable {
 
     // Lanes
 
-    SortedMap<PartitionId, Lane> lanes() {
+    SortedMap<PartitionId, QueuePartitionState> lanes() {
         return lanes;
     }
 
-    void add(Lane lane) {
+    void add(QueuePartitionState lane) {
         lanes.put(lane.partition, lane);
-        memory.tasks().add(Lane.BYTES);
+        memory.tasks().add(QueuePartitionState.BYTES);
         markChanged(lane);
     }
 
     /** Removes a lane without open tasks. */
-    void remove(Lane lane) {
+    void remove(QueuePartitionState lane) {
         lanes.remove(lane.partition);
         changed.remove(lane);
-        memory.tasks().add(-Lane.BYTES);
+        memory.tasks().add(-QueuePartitionState.BYTES);
     }
 
     /** Returns false for a lane that was removed. */
-    boolean has(Lane lane) {
+    boolean has(QueuePartitionState lane) {
         return lanes.get(lane.partition) == lane;
     }
 
     /** Sets or ends the reservation of a lane. */
-    void reserve(Lane lane, Optional<Reservation> reservation) {
+    void reserve(QueuePartitionState lane, Optional<TaskReservation> reservation) {
         if (has(lane) && !lane.reservation().equals(reservation)) {
             lane.reserve(reservation);
             markChanged(lane);
         }
     }
 
-    void markChanged(Lane lane) {
+    void markChanged(QueuePartitionState lane) {
         changed.add(lane);
     }
 
-    void see(Lane lane, Seen seen) {
+    void see(QueuePartitionState lane, Seen seen) {
         lane.see(seen);
         markChanged(lane);
     }
 
-    List<Lane> takeChanged() {
-        List<Lane> taken = List.copyOf(changed);
+    List<QueuePartitionState> takeChanged() {
+        List<QueuePartitionState> taken = List.copyOf(changed);
         changed.clear();
         return taken;
     }
 
     /** Returns whether a lane may have one more open task (Q8). */
-    boolean hasPlace(Lane lane) {
+    boolean hasPlace(QueuePartitionState lane) {
         return lane.takenPlaces() < settings.maxOpen()
-                && (lane.open.size() < Pages.TASKS || memory.tasks().hasRoomFor(Task.BYTES));
+                && (lane.open.size() < OpenTaskPages.TASKS
+                        || memory.tasks().hasRoomFor(OpenTask.BYTES));
     }
 
     /**
@@ -160,11 +165,11 @@ final class TaskTable {
     }
 
     boolean hasRoomForSkips(int count) {
-        return hasRoomBesideTasks() && memory.tasks().hasRoomFor((long) count * Skips.BYTES);
+        return hasRoomBesideTasks() && memory.tasks().hasRoomFor((long) count * CursorSkips.BYTES);
     }
 
     /** Ends a task ahead of the cursor whose offset has got another record. */
-    void expireReplaced(Lane lane, long offset) {
+    void expireReplaced(QueuePartitionState lane, long offset) {
         if (!lane.skips.isEmpty()) {
             expire(lane, offset, offset + 1);
         }
@@ -173,13 +178,13 @@ final class TaskTable {
     // The beginning and the end of a task
 
     /** Opens the task for the record at a lane's cursor, and moves the cursor past it (Q1). */
-    Task open(Lane lane, TaskRecord record) {
+    OpenTask open(QueuePartitionState lane, TaskRecord record) {
         long keyHash = settings.ordered() ? record.keyHash() : 0;
         State state = record.defect().isPresent() ? State.DYING : State.WAITING;
         long dueMs = state == State.WAITING && record.dueMs() > wallMs ? record.dueMs() : 0;
         expireReplaced(lane, record.offset());
         totals.countCompacted(lane, record.offset());
-        Task task = addNew(lane, record.offset(), record.leaderEpoch(), keyHash, state, dueMs);
+        OpenTask task = addNew(lane, record.offset(), record.leaderEpoch(), keyHash, state, dueMs);
         record.defect().ifPresent(why -> explain(task, why));
         task.scheduledMs =
                 record.dueMs() > record.appendTimeMs() + lane.delayMs(settings)
@@ -194,9 +199,9 @@ final class TaskTable {
     }
 
     /** Does the same for a reserved record that has not been read (Q17). */
-    Task openUnread(Lane lane) {
+    OpenTask openUnread(QueuePartitionState lane) {
         LogPosition cursor = lane.cursor().position();
-        Task task =
+        OpenTask task =
                 addNew(
                         lane,
                         cursor.offset(),
@@ -209,8 +214,8 @@ final class TaskTable {
     }
 
     /** Opens a task for a record that is not at the cursor: a scheduled one, or one with a skip. */
-    void openAside(Lane lane, StoredTask stored) {
-        Task task = new Task(lane, stored);
+    void openAside(QueuePartitionState lane, StoredTask stored) {
+        OpenTask task = new OpenTask(lane, stored);
         lane.pages.add(task);
         markChanged(lane);
         link(task);
@@ -218,9 +223,15 @@ final class TaskTable {
     }
 
     /** Adds a task that has had no attempt, and moves the cursor past it. */
-    private Task addNew(Lane lane, long offset, int epoch, long keyHash, State state, long dueMs) {
-        Task task =
-                new Task(
+    private OpenTask addNew(
+            QueuePartitionState lane,
+            long offset,
+            int epoch,
+            long keyHash,
+            State state,
+            long dueMs) {
+        OpenTask task =
+                new OpenTask(
                         lane,
                         new StoredTask(
                                 offset,
@@ -232,7 +243,7 @@ final class TaskTable {
                                 dueMs,
                                 0,
                                 Optional.empty(),
-                                Grant.NONE));
+                                TaskGrant.NONE));
         lane.pages.add(task);
         lane.advance(new LogPosition(offset + 1, OptionalInt.of(epoch)));
         markChanged(lane);
@@ -241,8 +252,8 @@ final class TaskTable {
     }
 
     /** Takes a task from the log. Those of a lane must come in the order of their offsets. */
-    void restore(Lane lane, int page, StoredTask stored, long nowMs) {
-        Task task = new Task(lane, stored);
+    void restore(QueuePartitionState lane, int page, StoredTask stored, long nowMs) {
+        OpenTask task = new OpenTask(lane, stored);
         task.isPostponed |= task.pauseMs > settings.maxBackoffMs(); // no failure waits so long
         lane.pages.addTo(page, task);
         if (task.state == State.DYING) {
@@ -250,11 +261,11 @@ final class TaskTable {
         }
         if (task.state == State.LAPSED && task.attempts > task.losses) {
             // An attempt may still run. Its worker needs time to connect and to say so (Q14).
-            task.dueMs = Math.max(task.dueMs, wallMs + Workers.SEARCH_MS);
+            task.dueMs = Math.max(task.dueMs, wallMs + WorkerRegistry.SEARCH_MS);
             task.pauseMs =
                     task.pauseMs == 0
                             ? task.dueMs - wallMs
-                            : Math.max(task.pauseMs, Workers.SEARCH_MS);
+                            : Math.max(task.pauseMs, WorkerRegistry.SEARCH_MS);
         }
         link(task);
         if (task.state == State.HELD) {
@@ -267,9 +278,9 @@ final class TaskTable {
         }
     }
 
-    private void link(Task task) {
-        Lane lane = task.lane;
-        memory.tasks().add(lane.open.size() < Pages.TASKS ? 0 : Task.BYTES);
+    private void link(OpenTask task) {
+        QueuePartitionState lane = task.lane;
+        memory.tasks().add(lane.open.size() < OpenTaskPages.TASKS ? 0 : OpenTask.BYTES);
         lane.open.put(task.offset, task);
         task.before = task.keyHash == 0 ? null : lane.lastOfKey.put(task.keyHash, task);
         if (task.before != null) {
@@ -278,20 +289,20 @@ final class TaskTable {
     }
 
     /** Removes a task whose work is done. */
-    void succeed(Task task) {
-        endings.put(task.lane.partition, task.offset, Job.State.DONE);
+    void succeed(OpenTask task) {
+        endings.put(task.lane.partition, task.offset, TaskStatus.State.DONE);
         finish(task);
     }
 
     /** Removes a task, and frees its key. */
-    private void finish(Task task) {
-        Lane lane = task.lane;
+    private void finish(OpenTask task) {
+        QueuePartitionState lane = task.lane;
         detach(task);
         explain(task, "");
         lane.open.remove(task.offset);
         lane.pages.remove(task);
         markChanged(lane);
-        memory.tasks().add(lane.open.size() < Pages.TASKS ? 0 : -Task.BYTES);
+        memory.tasks().add(lane.open.size() < OpenTaskPages.TASKS ? 0 : -OpenTask.BYTES);
         if (task.before != null) {
             task.before.after = task.after;
         }
@@ -304,8 +315,8 @@ final class TaskTable {
     }
 
     /** Removes tasks, and notifies the workers that hold one. */
-    void drop(Collection<Task> tasks) {
-        for (Task task : List.copyOf(tasks)) {
+    void drop(Collection<OpenTask> tasks) {
+        for (OpenTask task : List.copyOf(tasks)) {
             if (task.state == State.HELD) {
                 workers.announceLoss(task);
             }
@@ -317,12 +328,12 @@ final class TaskTable {
      * Removes the tasks and scheduled jobs between two offsets, whose records are gone, and counts
      * them (Q12).
      */
-    void expire(Lane lane, long from, long until) {
+    void expire(QueuePartitionState lane, long from, long until) {
         expire(lane.open.subMap(from, until).values());
         expireScheduled(lane, from, until);
     }
 
-    void expireScheduled(Lane lane, long from, long until) {
+    void expireScheduled(QueuePartitionState lane, long from, long until) {
         lane.schedule.offsets(from, until).forEach(offset -> noteDropped(lane, offset));
         totals.countExpired(lane.schedule.remove(from, until));
         markChanged(lane);
@@ -332,33 +343,33 @@ final class TaskTable {
      * Removes a lane's tasks and scheduled jobs from an offset on. Those ahead of its cursor are
      * unread again.
      */
-    void dropFrom(Lane lane, long offset) {
+    void dropFrom(QueuePartitionState lane, long offset) {
         lane.open.tailMap(offset).keySet().forEach(lane.skips::revoke);
         drop(lane.open.tailMap(offset).values());
         lane.schedule.remove(offset, Long.MAX_VALUE);
     }
 
     /** Removes tasks whose records are gone, and counts them (Q12). */
-    void expire(Collection<Task> tasks) {
+    void expire(Collection<OpenTask> tasks) {
         totals.countExpired(tasks.size());
         tasks.forEach(task -> noteDropped(task.lane, task.offset));
         drop(tasks);
     }
 
-    private void noteDropped(Lane lane, long offset) {
+    private void noteDropped(QueuePartitionState lane, long offset) {
         endings.put(
                 lane.partition,
                 offset,
-                lane.isOfDeadTopic() ? Job.State.UNKNOWN : Job.State.DROPPED);
+                lane.isOfDeadTopic() ? TaskStatus.State.UNKNOWN : TaskStatus.State.DROPPED);
     }
 
     /** Makes the endings true for the case that a skip undoes the replay. */
-    void beforeReplay(Lane lane) {
+    void beforeReplay(QueuePartitionState lane) {
         noteUnfinished(lane, lane.replayedBelow, Long.MAX_VALUE);
         lane.replayedBelow = Math.max(lane.replayedBelow, lane.offset());
     }
 
-    private void noteUnfinished(Lane lane, long from, long until) {
+    private void noteUnfinished(QueuePartitionState lane, long from, long until) {
         if (from < until) {
             lane.open.subMap(from, until).keySet().forEach(offset -> noteDropped(lane, offset));
             lane.schedule.offsets(from, until).forEach(offset -> noteDropped(lane, offset));
@@ -366,7 +377,7 @@ final class TaskTable {
     }
 
     /** Notes the endings of the unfinished jobs that a reset is about to drop (Q25). */
-    void beforeReset(Lane lane, LogPosition target) {
+    void beforeReset(QueuePartitionState lane, LogPosition target) {
         long until = target.offset();
         if (lane.isOfDeadTopic()) {
             if (lane.unfinishedOffset() < until) {
@@ -384,7 +395,7 @@ final class TaskTable {
                 lane.partition,
                 Math.max(lane.offset(), noted),
                 until,
-                Job.State.DROPPED,
+                TaskStatus.State.DROPPED,
                 lane.skips::has);
         noteUnfinished(lane, noted, until);
     }
@@ -392,7 +403,7 @@ final class TaskTable {
     // Attempts
 
     /** Returns the next task whose record is in memory, or null. A worker gets one suspect (Q6). */
-    Task nextFor(Worker worker) {
+    OpenTask nextFor(WorkerSession worker) {
         return lists.nextReady(worker.suspects == 0);
     }
 
@@ -401,7 +412,7 @@ final class TaskTable {
         return lists.readyCount();
     }
 
-    boolean isReady(Task task) {
+    boolean isReady(OpenTask task) {
         return lists.isReady(task);
     }
 
@@ -410,7 +421,7 @@ final class TaskTable {
     }
 
     /** Begins an attempt (Q2). */
-    void hold(Task task, Worker worker, Grant grant, long nowMs) {
+    void hold(OpenTask task, WorkerSession worker, TaskGrant grant, long nowMs) {
         detach(task);
         task.state = State.HELD;
         task.attempts++;
@@ -422,17 +433,17 @@ final class TaskTable {
         store(task);
     }
 
-    private static void renew(Task task, Grant grant) {
-        task.firstGrant = task.grant.equals(Grant.NONE) ? grant : task.firstGrant;
+    private static void renew(OpenTask task, TaskGrant grant) {
+        task.firstGrant = task.grant.equals(TaskGrant.NONE) ? grant : task.firstGrant;
         task.grant = grant;
     }
 
     /** Lets a held task count as done when its attempt ends, in whichever way. */
-    void endWithAttempt(Task task) {
+    void endWithAttempt(OpenTask task) {
         task.hasSucceeded = true;
     }
 
-    private void attach(Task task, Worker worker, long nowMs) {
+    private void attach(OpenTask task, WorkerSession worker, long nowMs) {
         task.holder = worker.holder;
         task.heldSinceMs = nowMs;
         worker.held.put(task.grant, task);
@@ -440,20 +451,20 @@ final class TaskTable {
     }
 
     /** Takes a task out of its list and from its worker, and drops its record. */
-    private void detach(Task task) {
+    private void detach(OpenTask task) {
         TaskLists.remove(task);
         keep(task, null);
         task.inTransit = false;
         task.isWithheld = false;
         if (task.state == State.HELD) {
-            Worker worker = workers.holderOf(task);
+            WorkerSession worker = workers.holderOf(task);
             worker.held.remove(task.grant);
             worker.suspects -= task.isSuspect() ? 1 : 0;
         }
     }
 
     /** Ends an attempt that has failed. The next one waits for {@code delayMs}, or the back-off. */
-    void retry(Task task, String error, OptionalLong delayMs) {
+    void retry(OpenTask task, String error, OptionalLong delayMs) {
         detach(task);
         if (workers.holderOf(task).stopped) {
             task.losses++; // it may be what ends the worker, as with a failed output (Q6)
@@ -462,7 +473,7 @@ final class TaskTable {
     }
 
     /** Ends an attempt that has taken too long (Q3). */
-    void timeOut(Task task) {
+    void timeOut(OpenTask task) {
         workers.announceLoss(task);
         detach(task);
         afterFailure(
@@ -473,7 +484,7 @@ final class TaskTable {
     }
 
     /** Ends an attempt whose worker has disappeared. Only a suspect waits for the back-off (Q6). */
-    void orphan(Task task) {
+    void orphan(OpenTask task) {
         detach(task);
         task.losses++;
         afterFailure(
@@ -484,7 +495,7 @@ final class TaskTable {
     }
 
     /** Counts an attempt that cannot be delivered. */
-    void refuse(Task task, Grant grant, String error) {
+    void refuse(OpenTask task, TaskGrant grant, String error) {
         detach(task);
         task.attempts++;
         renew(task, grant);
@@ -492,7 +503,7 @@ final class TaskTable {
     }
 
     /** Lets a task wait for its lost attempts, until {@link #admit} or {@link #refuse} (Q14). */
-    void withhold(Task task, long nowMs) {
+    void withhold(OpenTask task, long nowMs) {
         detach(task);
         task.state = State.LAPSED; // so that a new coordinator waits too
         task.isWithheld = true;
@@ -500,17 +511,17 @@ final class TaskTable {
         store(task);
     }
 
-    List<Task> withheld() {
+    List<OpenTask> withheld() {
         return lists.withheld();
     }
 
     /** Lets a withheld task wait for a worker again. */
-    void admit(Task task) {
+    void admit(OpenTask task) {
         detach(task);
         list(task);
     }
 
-    private void afterFailure(Task task, State state, String error, OptionalLong delayMs) {
+    private void afterFailure(OpenTask task, State state, String error, OptionalLong delayMs) {
         task.isPostponed = false;
         if (settings.allowsMoreThan(task.attempts)) {
             task.state = state;
@@ -522,13 +533,13 @@ final class TaskTable {
         }
     }
 
-    private void pause(Task task, OptionalLong delayMs) {
+    private void pause(OpenTask task, OptionalLong delayMs) {
         task.pauseMs = delayMs.orElseGet(() -> settings.backoffMs(task.attempts, task.offset));
         task.dueMs = task.pauseMs == 0 ? 0 : wallMs + task.pauseMs;
     }
 
     /** Makes a delayed task due now. */
-    void hasten(Task task) {
+    void hasten(OpenTask task) {
         detach(task);
         task.dueMs = 0;
         task.scheduledMs = Math.min(task.scheduledMs, wallMs);
@@ -536,12 +547,12 @@ final class TaskTable {
     }
 
     /** Ends an attempt that does not count. */
-    void release(Task task) {
+    void release(OpenTask task) {
         postpone(task, task.error, OptionalLong.of(0));
     }
 
     /** Does the same, and lets the next attempt wait for {@code delayMs}, or the back-off. */
-    void postpone(Task task, String cause, OptionalLong delayMs) {
+    void postpone(OpenTask task, String cause, OptionalLong delayMs) {
         detach(task);
         explainIfRoom(task, cause);
         task.state = State.WAITING;
@@ -551,7 +562,7 @@ final class TaskTable {
         store(task);
     }
 
-    private void store(Task task) {
+    private void store(OpenTask task) {
         if (task.hasSucceeded) {
             succeed(task);
             return;
@@ -563,23 +574,23 @@ final class TaskTable {
 
     // Dead letters (Q10)
 
-    void reject(Task task, String error) {
+    void reject(OpenTask task, String error) {
         detach(task);
         die(task, error);
     }
 
-    private void die(Task task, String error) {
+    private void die(OpenTask task, String error) {
         task.state = State.DYING;
         task.dueMs = 0;
         explain(task, error);
         store(task);
     }
 
-    private void explainIfRoom(Task task, String error) {
+    private void explainIfRoom(OpenTask task, String error) {
         explain(task, memory.tasks().mayGrowBy(1) ? error : ""); // Q24
     }
 
-    private void explain(Task task, String error) {
+    private void explain(OpenTask task, String error) {
         memory.tasks().add(2L * (error.length() - task.error.length()));
         task.error = error;
     }
@@ -587,11 +598,11 @@ final class TaskTable {
     /**
      * Returns dead letters whose records are in memory, up to {@code maxBytes} but at least one.
      */
-    List<DeadLetter> takeDeadLetters(long maxBytes) {
-        List<DeadLetter> letters = new ArrayList<>();
+    List<PendingDeadLetter> takeDeadLetters(long maxBytes) {
+        List<PendingDeadLetter> letters = new ArrayList<>();
         for (long bytes = 0; bytes < maxBytes && lists.hasDeadLetter(); ) {
-            Task task = lists.nextDeadLetter();
-            letters.add(new DeadLetter(task.id(), task.record, task.attempts, task.error));
+            OpenTask task = lists.nextDeadLetter();
+            letters.add(new PendingDeadLetter(task.id(), task.record, task.attempts, task.error));
             bytes += task.record.heapBytes();
             detach(task);
             task.inTransit = true;
@@ -599,13 +610,13 @@ final class TaskTable {
         return letters;
     }
 
-    void onBuried(Task task) {
+    void onBuried(OpenTask task) {
         totals.countDead();
-        endings.put(task.lane.partition, task.offset, Job.State.UNKNOWN);
+        endings.put(task.lane.partition, task.offset, TaskStatus.State.UNKNOWN);
         finish(task);
     }
 
-    void buryAgain(Task task, long pauseMs) {
+    void buryAgain(OpenTask task, long pauseMs) {
         detach(task);
         pause(task, OptionalLong.of(pauseMs));
         list(task);
@@ -614,7 +625,7 @@ final class TaskTable {
     // Records
 
     /** Sets whether the record of a held task must be read, to send it again (Q4). */
-    void resend(Task task, boolean wanted) {
+    void resend(OpenTask task, boolean wanted) {
         task.inTransit = wanted;
         if (!wanted) {
             keep(task, null);
@@ -623,7 +634,7 @@ final class TaskTable {
     }
 
     /** Gives a task its record, or with null takes it away. */
-    void load(Task task, TaskRecord record) {
+    void load(OpenTask task, TaskRecord record) {
         keep(task, record);
         list(task);
     }
@@ -638,7 +649,7 @@ final class TaskTable {
         lanes.values().forEach(lane -> lane.open.values().forEach(task -> load(task, null)));
     }
 
-    private void keep(Task task, TaskRecord record) {
+    private void keep(OpenTask task, TaskRecord record) {
         memory.records()
                 .add(
                         (record == null ? 0 : record.heapBytes())
@@ -646,7 +657,7 @@ final class TaskTable {
         task.record = record;
     }
 
-    private void list(Task task) {
+    private void list(OpenTask task) {
         lists.place(task, wallMs);
     }
 }

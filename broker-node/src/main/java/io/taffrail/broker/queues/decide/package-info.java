@@ -4,8 +4,8 @@
  * stored. Pure. The rules are in {@code docs/internals/queue-rules.md}.
  *
  * <p>The state is ahead of the log. Its owner appends {@link
- * io.taffrail.broker.queues.decide.Queues#takeRecords} in order, and passes on no answer, delivery
- * or dead letter before all earlier records are committed (Q2). No class here is thread-safe,
- * except the records.
+ * io.taffrail.broker.queues.decide.QueueCoordinatorState#takeRecords} in order, and passes on no
+ * answer, delivery or dead letter before all earlier records are committed (Q2). No class here is
+ * thread-safe, except the records.
  */
 package io.taffrail.broker.queues.decide;

@@ -9,20 +9,20 @@ import io.taffrail.api.v1.DescribeQueueResponse;
 import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.coordinator.CoordinatorLoop;
 import io.taffrail.broker.coordinator.QueueCoordinator;
-import io.taffrail.broker.coordinator.state.Hold;
-import io.taffrail.broker.coordinator.state.Moment;
+import io.taffrail.broker.coordinator.state.DecisionTime;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.queues.decide.DeadLetter;
-import io.taffrail.broker.queues.decide.Delivery;
-import io.taffrail.broker.queues.decide.FormerQueue;
-import io.taffrail.broker.queues.decide.Grant;
-import io.taffrail.broker.queues.decide.Holder;
-import io.taffrail.broker.queues.decide.Poll;
+import io.taffrail.broker.coordinator.state.RetentionHold;
+import io.taffrail.broker.queues.decide.PendingDeadLetter;
+import io.taffrail.broker.queues.decide.QueueCoordinatorState;
 import io.taffrail.broker.queues.decide.QueueRecord;
-import io.taffrail.broker.queues.decide.QueueSettings;
 import io.taffrail.broker.queues.decide.QueueTable;
-import io.taffrail.broker.queues.decide.Queues;
+import io.taffrail.broker.queues.decide.RestoredQueue;
+import io.taffrail.broker.queues.decide.TaskDelivery;
+import io.taffrail.broker.queues.decide.TaskGrant;
 import io.taffrail.broker.queues.decide.TaskQueue;
+import io.taffrail.broker.queues.decide.TaskQueueSettings;
+import io.taffrail.broker.queues.decide.WorkerIdentity;
+import io.taffrail.broker.queues.decide.WorkerPoll;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -42,13 +42,13 @@ import java.util.function.Predicate;
 
 /**
  * Queues of one coordinator. Events change their state at once. Each turn then deals out tasks,
- * begins reads, and passes all changes to {@link QueueRounds}.
+ * begins reads, and passes all changes to {@link QueueWriteRounds}.
  */
 final class CoordinatedQueues implements QueueCoordinator {
     private final CoordinatorLoop loop;
     private final QueueEnvironment environment;
-    private final QueueRounds rounds;
-    private final Queues queues;
+    private final QueueWriteRounds rounds;
+    private final QueueCoordinatorState queues;
     private final QueueReads reads;
     private final QueueSurvey survey;
     private final WaitingPolls polls = new WaitingPolls();
@@ -59,11 +59,14 @@ final class CoordinatedQueues implements QueueCoordinator {
     private long unsentBytes;
 
     CoordinatedQueues(
-            CoordinatorLoop loop, QueueTable table, Grant lastGrant, QueueEnvironment environment) {
+            CoordinatorLoop loop,
+            QueueTable table,
+            TaskGrant lastGrant,
+            QueueEnvironment environment) {
         this.loop = loop;
         this.environment = environment;
-        this.rounds = new QueueRounds(loop, environment.timer());
-        this.queues = Queues.begin(table, lastGrant, environment.memory(), now());
+        this.rounds = new QueueWriteRounds(loop, environment.timer());
+        this.queues = QueueCoordinatorState.begin(table, lastGrant, environment.memory(), now());
         this.reads =
                 new QueueReads(
                         loop,
@@ -74,8 +77,8 @@ final class CoordinatedQueues implements QueueCoordinator {
         follow(environment.cluster().image(), false);
     }
 
-    private Moment now() {
-        return new Moment(rounds.ms(), environment.clock().wallMs(), OptionalLong.empty());
+    private DecisionTime now() {
+        return new DecisionTime(rounds.ms(), environment.clock().wallMs(), OptionalLong.empty());
     }
 
     // Requests
@@ -83,7 +86,7 @@ final class CoordinatedQueues implements QueueCoordinator {
     @Override
     public CompletableFuture<QueueResponse> answer(
             QueueRequest request, Predicate<String> isGroup) {
-        return Failures.unlessRefused(() -> dispatch(request, isGroup));
+        return QueueCallFailures.unlessRefused(() -> dispatch(request, isGroup));
     }
 
     private CompletableFuture<QueueResponse> dispatch(
@@ -96,7 +99,7 @@ final class CoordinatedQueues implements QueueCoordinator {
                             name,
                             WorkTranslator.holder(request, request.getLeave().getResume()),
                             request.getLeave());
-            case SETTLE -> settle(name, Settlement.of(request));
+            case SETTLE -> settle(name, DecodedSettleRequest.of(request));
             case SETTINGS -> change(name, () -> settingsOf(name));
             case DESCRIBE -> surveyed().thenApply(all -> QueueListings.describe(all, name));
             case LIST -> surveyed().thenApply(all -> QueueListings.list(all, request));
@@ -109,7 +112,7 @@ final class CoordinatedQueues implements QueueCoordinator {
                             .thenCompose(counted -> operate(request, isGroup));
             case DELETE, CONTROL -> operate(request, isGroup);
             case SCAN, JOBS ->
-                    change(name, () -> JobAnswers.answer(find(name).jobs(now()), request));
+                    change(name, () -> TaskStatusAnswers.answer(find(name).jobs(now()), request));
             case USE_OF_DEAD_TOPIC -> change(name, () -> useOf(request.getUseOfDeadTopic()));
             case REQUEST_NOT_SET ->
                     throw RefusedException.invalidArgument(
@@ -122,7 +125,7 @@ final class CoordinatedQueues implements QueueCoordinator {
                 queues.all().values().stream()
                         .map(TaskQueue::settings)
                         .filter(settings -> settings.deadTopic().equals(deadTopic))
-                        .map(QueueSettings::topic)
+                        .map(TaskQueueSettings::topic)
                         .findFirst();
         return QueueResponse.newBuilder()
                 .setIsUsed(topic.isPresent())
@@ -132,7 +135,7 @@ final class CoordinatedQueues implements QueueCoordinator {
 
     private QueueResponse settingsOf(String name) throws RefusedException {
         return QueueResponse.newBuilder()
-                .setSettings(QueueRules.toProto(find(name).settings()))
+                .setSettings(QueueRequestChecks.toProto(find(name).settings()))
                 .build();
     }
 
@@ -213,7 +216,7 @@ final class CoordinatedQueues implements QueueCoordinator {
         return QueueChanges.find(queues, name);
     }
 
-    private CompletableFuture<QueueResponse> poll(String name, String topic, Poll poll) {
+    private CompletableFuture<QueueResponse> poll(String name, String topic, WorkerPoll poll) {
         return onThread(answer -> {
             TaskQueue queue = find(name);
             if (!queue.settings().topic().equals(topic)) {
@@ -229,7 +232,8 @@ final class CoordinatedQueues implements QueueCoordinator {
         });
     }
 
-    private CompletableFuture<QueueResponse> leave(String name, Holder holder, LeaveQueue leave) {
+    private CompletableFuture<QueueResponse> leave(
+            String name, WorkerIdentity holder, LeaveQueue leave) {
         return change(
                 name,
                 () -> {
@@ -239,7 +243,7 @@ final class CoordinatedQueues implements QueueCoordinator {
                 });
     }
 
-    private CompletableFuture<QueueResponse> settle(String name, Settlement settlement) {
+    private CompletableFuture<QueueResponse> settle(String name, DecodedSettleRequest settlement) {
         return change(
                 name,
                 () ->
@@ -250,7 +254,7 @@ final class CoordinatedQueues implements QueueCoordinator {
 
     @Override
     public CompletableFuture<Boolean> restore(
-            FormerQueue former, String topic, TopicId topicId, Predicate<String> isGroup) {
+            RestoredQueue former, String topic, TopicId topicId, Predicate<String> isGroup) {
         return onThread(answer -> {
             QueueChanges.require(queues.refusalOfRestore(former));
             boolean isRestored =
@@ -268,7 +272,7 @@ final class CoordinatedQueues implements QueueCoordinator {
     }
 
     @Override
-    public Optional<Hold> holdOn(
+    public Optional<RetentionHold> holdOn(
             String topic, PartitionId partition, NavigableMap<Integer, Long> epochStarts) {
         return queues.holdOn(topic, partition, epochStarts);
     }
@@ -276,7 +280,7 @@ final class CoordinatedQueues implements QueueCoordinator {
     @Override
     public void tick() {
         rounds.tick();
-        Moment now = now();
+        DecisionTime now = now();
         queues.all()
                 .forEach((name, queue) -> {
                     queue.tick(now);
@@ -300,7 +304,7 @@ final class CoordinatedQueues implements QueueCoordinator {
     }
 
     private void follow(TaskQueue queue, MetadataImage image, boolean confirmed) {
-        QueueSettings settings = queue.settings();
+        TaskQueueSettings settings = queue.settings();
         queue.follow(
                 QueueTopics.partitions(image, settings.topic()),
                 QueueTopics.partitions(image, settings.deadTopic()),
@@ -334,7 +338,7 @@ final class CoordinatedQueues implements QueueCoordinator {
         if (touched.isEmpty() && !rounds.isWanted()) {
             return false;
         }
-        Moment now = now();
+        DecisionTime now = now();
         touched.removeIf(
                 name -> queues.find(name).map(queue -> proceed(name, queue, now)).orElse(true));
         if (!rounds.mayBegin()) {
@@ -342,7 +346,7 @@ final class CoordinatedQueues implements QueueCoordinator {
         }
         List<QueueRecord> records = queues.takeRecords();
         if (!records.isEmpty()) {
-            Grant last = queues.lastGrant();
+            TaskGrant last = queues.lastGrant();
             rounds.afterCommit(() -> queues.onCommitted(last), why -> {});
         }
         rounds.begin(QueueRecords.batches(records, now.wallMs()));
@@ -354,12 +358,12 @@ final class CoordinatedQueues implements QueueCoordinator {
      * dealt only then, because its deliveries wait for that round anyway, and so become fewer and
      * larger.
      */
-    private boolean proceed(String name, TaskQueue queue, Moment now) {
+    private boolean proceed(String name, TaskQueue queue, DecisionTime now) {
         boolean deals = !(rounds.isInProgress() && queue.hasBacklog());
         if (deals) {
             queue.deal(now).forEach(delivery -> deliver(name, delivery));
         }
-        List<DeadLetter> letters = queue.takeDeadLetters();
+        List<PendingDeadLetter> letters = queue.takeDeadLetters();
         if (!letters.isEmpty()) {
             rounds.afterCommit(
                     () -> bury(name, queue, letters),
@@ -372,7 +376,7 @@ final class CoordinatedQueues implements QueueCoordinator {
         return deals;
     }
 
-    private void deliver(String name, Delivery delivery) {
+    private void deliver(String name, TaskDelivery delivery) {
         CompletableFuture<QueueResponse> answer = polls.take(name, delivery.poll());
         environment.reports().onDelivery(delivery);
         if (!delivery.tasks().isEmpty()) {
@@ -403,8 +407,8 @@ final class CoordinatedQueues implements QueueCoordinator {
         environment.transit().addUnsent(bytes);
     }
 
-    private void bury(String name, TaskQueue queue, List<DeadLetter> letters) {
-        Consumer<List<DeadLetters.Result>> onResults =
+    private void bury(String name, TaskQueue queue, List<PendingDeadLetter> letters) {
+        Consumer<List<DeadLetterWriter.Result>> onResults =
                 results -> ifPresent(name, queue, () -> onBurial(queue, results));
         var _ =
                 environment
@@ -413,8 +417,8 @@ final class CoordinatedQueues implements QueueCoordinator {
                         .thenAccept(results -> loop.run(() -> onResults.accept(results)));
     }
 
-    private static void onBurial(TaskQueue queue, List<DeadLetters.Result> results) {
-        for (DeadLetters.Result result : results) {
+    private static void onBurial(TaskQueue queue, List<DeadLetterWriter.Result> results) {
+        for (DeadLetterWriter.Result result : results) {
             result.failure()
                     .ifPresentOrElse(
                             why -> queue.onUnburied(result.id(), why),
@@ -422,7 +426,8 @@ final class CoordinatedQueues implements QueueCoordinator {
         }
     }
 
-    private static void onUnburied(TaskQueue queue, List<DeadLetter> letters, LogFailure why) {
+    private static void onUnburied(
+            TaskQueue queue, List<PendingDeadLetter> letters, LogFailure why) {
         letters.forEach(letter -> queue.onUnburied(letter.id(), why));
     }
 

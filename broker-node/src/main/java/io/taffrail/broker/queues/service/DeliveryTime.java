@@ -43,7 +43,7 @@ record DeliveryTime(long dueMs, Optional<String> defect) {
     static DeliveryTime ofLetter(TaskContent content) {
         return content.header(HEADER)
                 .or(() -> content.header(HEADER_IN_LETTER))
-                .filter(any -> LetterHeaders.attempts(content).orElse(0) == 0)
+                .filter(any -> DeadLetterHeaders.attempts(content).orElse(0) == 0)
                 .flatMap(DeliveryTime::parse)
                 .map(DeliveryTime::at)
                 .orElse(AT_ONCE);

@@ -13,14 +13,14 @@ import io.taffrail.api.v1.PutQueueResponse;
 import io.taffrail.api.v1.QueueReset;
 import io.taffrail.api.v1.RedriveResponse;
 import io.taffrail.api.v1.ResetQueueResponse;
-import io.taffrail.broker.coordinator.state.Moment;
+import io.taffrail.broker.coordinator.state.DecisionTime;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.queues.decide.Controls;
-import io.taffrail.broker.queues.decide.QueueFigures;
-import io.taffrail.broker.queues.decide.QueueSettings;
-import io.taffrail.broker.queues.decide.Queues;
-import io.taffrail.broker.queues.decide.Replay;
+import io.taffrail.broker.queues.decide.QueueCoordinatorState;
+import io.taffrail.broker.queues.decide.QueueDeliveryControls;
+import io.taffrail.broker.queues.decide.QueueReplay;
+import io.taffrail.broker.queues.decide.QueueStatistics;
 import io.taffrail.broker.queues.decide.TaskQueue;
+import io.taffrail.broker.queues.decide.TaskQueueSettings;
 import io.taffrail.broker.state.metadata.ClusterView;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -70,18 +70,18 @@ final class QueueChanges {
                 .thenCompose(image ->
                         knows.test(image)
                                 ? CompletableFuture.completedFuture(null)
-                                : Failures.future(
+                                : QueueCallFailures.future(
                                         LogFailure.of(
                                                 LogError.LEADER_UNKNOWN,
                                                 "the queue's coordinator does not know the topic yet")));
     }
 
     static QueueResponse apply(
-            Queues queues,
+            QueueCoordinatorState queues,
             QueueRequest request,
             Predicate<String> isGroup,
             int featureLevel,
-            Moment now)
+            DecisionTime now)
             throws RefusedException {
         QueueResponse.Builder response = QueueResponse.newBuilder();
         if (request.hasPut()) {
@@ -99,8 +99,8 @@ final class QueueChanges {
     }
 
     private static ControlQueueResponse control(TaskQueue queue, ControlQueueRequest request) {
-        Controls wanted =
-                new Controls(
+        QueueDeliveryControls wanted =
+                new QueueDeliveryControls(
                         request.hasPaused() ? request.getPaused() : queue.controls().paused(),
                         request.hasRatePerSecond()
                                 ? Math.abs(request.getRatePerSecond())
@@ -115,11 +115,14 @@ final class QueueChanges {
     }
 
     private static PutQueueResponse put(
-            Queues queues, QueueRequest request, Predicate<String> isGroup, Moment now)
+            QueueCoordinatorState queues,
+            QueueRequest request,
+            Predicate<String> isGroup,
+            DecisionTime now)
             throws RefusedException {
         String name = request.getQueue();
         StoreQueue put = request.getPut();
-        QueueSettings wanted = QueueRules.toModel(name, put.getSettings());
+        TaskQueueSettings wanted = QueueRequestChecks.toModel(name, put.getSettings());
         Optional<TaskQueue> present =
                 put.getMode() == PutMode.PUT_MODE_ALTER
                         ? Optional.of(find(queues, name))
@@ -127,7 +130,7 @@ final class QueueChanges {
         PutQueueResponse.Builder response =
                 PutQueueResponse.newBuilder()
                         .setQueue(name)
-                        .setSettings(QueueRules.toProto(wanted));
+                        .setSettings(QueueRequestChecks.toProto(wanted));
         if (present.isPresent()) {
             if (put.getMode() == PutMode.PUT_MODE_CREATE
                     && !present.get().settings().equals(wanted)) {
@@ -140,7 +143,7 @@ final class QueueChanges {
                                                 present.get().settings().differencesTo(wanted))));
             }
             require(present.get().refusalOf(wanted));
-            response.setPrevious(QueueRules.toProto(present.get().settings()));
+            response.setPrevious(QueueRequestChecks.toProto(present.get().settings()));
         } else if (isGroup.test(name)) {
             throw new RefusedException(
                     LogFailure.of(
@@ -174,7 +177,7 @@ final class QueueChanges {
      * Returns the length of a new queue's dead topic, where no queue of that name has accounted for
      * it.
      */
-    private static long ignoredOffsets(Queues queues, String name, StoreQueue put) {
+    private static long ignoredOffsets(QueueCoordinatorState queues, String name, StoreQueue put) {
         SortedMap<PartitionId, LogPosition> ends = toModel(put.getDeadEnds());
         return toModel(put.getDeadStarts()).entrySet().stream()
                 .filter(start -> !queues.inherits(name, start.getKey()))
@@ -189,7 +192,7 @@ final class QueueChanges {
         SortedMap<PartitionId, LogPosition> targets = toModel(request.getReset());
         List<Runnable> moves = new ArrayList<>();
         int runs = 0;
-        for (QueueFigures.Partition before : partitions(queue, targets.keySet())) {
+        for (QueueStatistics.Partition before : partitions(queue, targets.keySet())) {
             LogPosition target = targets.get(before.id());
             long from = before.cursor().position().offset();
             boolean isReplay = request.getReplays();
@@ -203,7 +206,7 @@ final class QueueChanges {
                             .setSkippedCountExact(before.census().covers(from, to))
                             .setDroppedCount(isReplay ? 0 : before.open()));
             if (isReplay) {
-                Replay replay = queue.replay(before.id(), target);
+                QueueReplay replay = queue.replay(before.id(), target);
                 runs += replay.runs();
                 require(replay.refusal(runs));
                 moves.add(replay::run);
@@ -224,7 +227,7 @@ final class QueueChanges {
         SortedMap<PartitionId, LogPosition> ends = toModel(request.getRedrive().getEnds());
         long count = 0;
         boolean isExact = true;
-        for (QueueFigures.Partition before : partitions(queue, ends.keySet())) {
+        for (QueueStatistics.Partition before : partitions(queue, ends.keySet())) {
             long end = ends.get(before.id()).offset();
             long from =
                     Math.max(before.cursor().limit().orElse(end), starts.get(before.id()).offset());
@@ -242,9 +245,9 @@ final class QueueChanges {
     }
 
     /** Returns the progress in partitions, all of which the queue must have. */
-    private static List<QueueFigures.Partition> partitions(TaskQueue queue, Set<PartitionId> wanted)
-            throws RefusedException {
-        List<QueueFigures.Partition> found =
+    private static List<QueueStatistics.Partition> partitions(
+            TaskQueue queue, Set<PartitionId> wanted) throws RefusedException {
+        List<QueueStatistics.Partition> found =
                 queue.partitions().stream().filter(each -> wanted.contains(each.id())).toList();
         if (found.size() < wanted.size()) {
             throw new RefusedException(
@@ -265,8 +268,9 @@ final class QueueChanges {
         return model;
     }
 
-    static TaskQueue find(Queues queues, String name) throws RefusedException {
-        return queues.find(name).orElseThrow(() -> new RefusedException(Queues.unknown(name)));
+    static TaskQueue find(QueueCoordinatorState queues, String name) throws RefusedException {
+        return queues.find(name)
+                .orElseThrow(() -> new RefusedException(QueueCoordinatorState.unknown(name)));
     }
 
     static void require(Optional<LogFailure> refusal) throws RefusedException {

@@ -5,8 +5,8 @@ import io.taffrail.api.v1.DescribeQueueResponse;
 import io.taffrail.api.v1.QueueDescription;
 import io.taffrail.api.v1.QueuePartition;
 import io.taffrail.api.v1.QueueWorker;
-import io.taffrail.broker.queues.decide.QueueFigures;
-import io.taffrail.broker.queues.decide.QueueSettings;
+import io.taffrail.broker.queues.decide.QueueStatistics;
+import io.taffrail.broker.queues.decide.TaskQueueSettings;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.config.TopicDefaults;
 import java.util.Comparator;
@@ -19,12 +19,12 @@ import java.util.stream.DoubleStream;
 /** Descriptions of queues, from their figures and from the answers of their partitions' leaders. */
 record QueueDescriptions(
         MetadataImage image, TopicDefaults defaults, SurveyAnswers answers, long nowMs) {
-    DescribeQueueResponse of(String name, QueueFigures figures) {
-        QueueSettings settings = figures.entry().settings();
+    DescribeQueueResponse of(String name, QueueStatistics figures) {
+        TaskQueueSettings settings = figures.entry().settings();
         QueueDescription.Builder queue =
                 QueueDescription.newBuilder()
                         .setQueue(name)
-                        .setSettings(QueueRules.toProto(settings))
+                        .setSettings(QueueRequestChecks.toProto(settings))
                         .setWorkerCount(figures.workers())
                         .setPaused(figures.entry().controls().paused())
                         .setRatePerSecond(figures.entry().controls().ratePerSecond())
@@ -41,7 +41,7 @@ record QueueDescriptions(
                                         .or(figures::obstacle)
                                         .or(() -> missingDeadTopic(settings.deadTopic()))
                                         .orElse(""));
-        List<QueueFigures.Partition> partitions =
+        List<QueueStatistics.Partition> partitions =
                 figures.partitions().stream()
                         .filter(each -> image.topic(each.id().topicId()).isPresent())
                         .sorted(Comparator.comparing(each -> each.cursor().limit().isPresent()))
@@ -64,7 +64,7 @@ record QueueDescriptions(
                 .build();
     }
 
-    private static QueueWorker of(QueueFigures.Load worker) {
+    private static QueueWorker of(QueueStatistics.Load worker) {
         return QueueWorker.newBuilder()
                 .setName(worker.name())
                 .setHeldCount(worker.held())
@@ -73,7 +73,7 @@ record QueueDescriptions(
                 .build();
     }
 
-    QueueReports.Report report(QueueDescription queue, QueueFigures figures) {
+    QueueReports.Report report(QueueDescription queue, QueueStatistics figures) {
         return new QueueReports.Report(
                 queue,
                 figures.partitions().stream()
@@ -85,7 +85,7 @@ record QueueDescriptions(
     /**
      * Takes the retention of the partition's own topic, which for a redriven job is the dead topic.
      */
-    private DoubleStream retentionUsed(QueueFigures.Partition partition) {
+    private DoubleStream retentionUsed(QueueStatistics.Partition partition) {
         long ageMs = answers.ageMs(partition, partition.unfinishedOffset(), nowMs).orElse(0L);
         return image.topic(partition.id().topicId()).stream()
                 .flatMapToLong(topic -> QueueTopics.retentionMs(topic, defaults).stream())
@@ -94,11 +94,11 @@ record QueueDescriptions(
 
     /** Combines a figure of all partitions. Returns empty if it is unknown for one. */
     private static Optional<Long> total(
-            List<QueueFigures.Partition> partitions,
-            Function<QueueFigures.Partition, Optional<Long>> figure,
+            List<QueueStatistics.Partition> partitions,
+            Function<QueueStatistics.Partition, Optional<Long>> figure,
             BinaryOperator<Long> combine) {
         Optional<Long> total = Optional.of(0L);
-        for (QueueFigures.Partition partition : partitions) {
+        for (QueueStatistics.Partition partition : partitions) {
             total =
                     total.flatMap(before ->
                             figure.apply(partition).map(value -> combine.apply(before, value)));
@@ -106,14 +106,14 @@ record QueueDescriptions(
         return total;
     }
 
-    private Optional<Long> deadLetters(QueueFigures.Partition partition) {
+    private Optional<Long> deadLetters(QueueStatistics.Partition partition) {
         if (partition.cursor().limit().isEmpty()) {
             return Optional.of(0L);
         }
         return answers.end(partition).map(partition::deadLettersBelow);
     }
 
-    private boolean areDeadLettersExact(QueueFigures.Partition partition) {
+    private boolean areDeadLettersExact(QueueStatistics.Partition partition) {
         return partition.cursor().limit().isEmpty()
                 || answers.end(partition)
                         .filter(end ->
@@ -121,7 +121,7 @@ record QueueDescriptions(
                         .isPresent();
     }
 
-    private QueuePartition of(QueueFigures.Partition partition) {
+    private QueuePartition of(QueueStatistics.Partition partition) {
         QueuePartition.Builder described =
                 QueuePartition.newBuilder()
                         .setTopic(
@@ -139,7 +139,7 @@ record QueueDescriptions(
     }
 
     /** Returns what has happened to the two topics since the queue was created. */
-    private Optional<String> problem(QueueSettings settings) {
+    private Optional<String> problem(TaskQueueSettings settings) {
         if (image.topic(settings.topic()).isEmpty()) {
             return Optional.of(
                     "its topic %s does not exist: bring it back with 'taffrail cluster restore --topic', create it, or delete the queue"

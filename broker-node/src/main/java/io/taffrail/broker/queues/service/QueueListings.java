@@ -8,8 +8,8 @@ import io.taffrail.api.internal.v1.QueueResponse;
 import io.taffrail.api.v1.DescribeQueueResponse;
 import io.taffrail.api.v1.ListQueuesResponse;
 import io.taffrail.api.v1.QueueDescription;
-import io.taffrail.broker.queues.decide.Queues;
-import io.taffrail.broker.transport.connection.Page;
+import io.taffrail.broker.queues.decide.QueueCoordinatorState;
+import io.taffrail.broker.transport.connection.ListPage;
 import io.taffrail.model.access.NamePattern;
 import java.util.Comparator;
 import java.util.List;
@@ -24,8 +24,9 @@ final class QueueListings {
         return QueueResponse.newBuilder()
                 .setDescribe(
                         Optional.ofNullable(all.get(name))
-                                .orElseThrow(
-                                        () -> StatusTranslator.toException(Queues.unknown(name))))
+                                .orElseThrow(() ->
+                                        StatusTranslator.toException(
+                                                QueueCoordinatorState.unknown(name))))
                 .build();
     }
 
@@ -33,7 +34,8 @@ final class QueueListings {
      * Returns a coordinator's queues of a page, and one more that shows that there is another page.
      */
     static QueueResponse list(SortedMap<String, DescribeQueueResponse> all, QueueRequest request) {
-        Page page = Page.of(request.getList().getPageSize(), request.getList().getPageToken());
+        ListPage page =
+                ListPage.of(request.getList().getPageSize(), request.getList().getPageToken());
         List<NamePattern> visible =
                 request.getVisibleList().stream().map(AccessTranslator::toModel).toList();
         List<QueueDescription> queues =
@@ -50,7 +52,7 @@ final class QueueListings {
     }
 
     /** Returns the page that the answers of all coordinators make. */
-    static ListQueuesResponse merge(List<Optional<QueueResponse>> answers, Page page) {
+    static ListQueuesResponse merge(List<Optional<QueueResponse>> answers, ListPage page) {
         List<QueueDescription> queues =
                 answers.stream()
                         .flatMap(Optional::stream)
@@ -61,7 +63,8 @@ final class QueueListings {
                 ? ListQueuesResponse.newBuilder().addAllQueues(queues).build()
                 : ListQueuesResponse.newBuilder()
                         .addAllQueues(queues.subList(0, page.size()))
-                        .setNextPageToken(Page.tokenAfter(queues.get(page.size() - 1).getQueue()))
+                        .setNextPageToken(
+                                ListPage.tokenAfter(queues.get(page.size() - 1).getQueue()))
                         .build();
     }
 }

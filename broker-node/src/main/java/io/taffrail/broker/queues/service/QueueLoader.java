@@ -4,8 +4,8 @@ package io.taffrail.broker.queues.service;
 import com.google.protobuf.ByteString;
 import io.taffrail.broker.coordinator.CoordinatorLoop;
 import io.taffrail.broker.coordinator.QueueCoordinator;
-import io.taffrail.broker.queues.decide.Grant;
 import io.taffrail.broker.queues.decide.QueueTable;
+import io.taffrail.broker.queues.decide.TaskGrant;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -49,6 +49,6 @@ final class QueueLoader implements QueueCoordinator.Loader {
     @Override
     public QueueCoordinator begin(CoordinatorLoop loop, long lastGrant) {
         return new CoordinatedQueues(
-                loop, table, new Grant(loop.leaderEpoch(), lastGrant), environment);
+                loop, table, new TaskGrant(loop.leaderEpoch(), lastGrant), environment);
     }
 }

@@ -26,8 +26,8 @@ import io.taffrail.api.v1.SettleRequest;
 import io.taffrail.api.v1.SettleResponse;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.security.CallRights;
+import io.taffrail.broker.transport.connection.ListPage;
 import io.taffrail.broker.transport.connection.MethodDefinitions;
-import io.taffrail.broker.transport.connection.Page;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.access.ResourceKind;
 import io.taffrail.model.cluster.TopicImage;
@@ -39,15 +39,16 @@ import java.util.function.Function;
 final class QueueMethods {
     private final QueueRouter router;
     private final TopicPositions topics;
-    private final QueuePuts puts;
-    private final JobCalls jobs;
+    private final PutQueueMethod puts;
+    private final TaskAdminCalls jobs;
 
     /** Handler that may refuse its request at once. */
     private interface Handler<Q, R> {
         CompletableFuture<R> handle(Q request) throws RefusedException;
     }
 
-    QueueMethods(QueueRouter router, TopicPositions topics, QueuePuts puts, JobCalls jobs) {
+    QueueMethods(
+            QueueRouter router, TopicPositions topics, PutQueueMethod puts, TaskAdminCalls jobs) {
         this.jobs = jobs;
         this.router = router;
         this.topics = topics;
@@ -71,17 +72,17 @@ final class QueueMethods {
     private static <Q, R> ServerMethodDefinition<?, ?> unary(
             MethodDescriptor<Q, R> method, Handler<Q, R> handler) {
         return MethodDefinitions.unary(
-                method, request -> Failures.unlessRefused(() -> handler.handle(request)));
+                method, request -> QueueCallFailures.unlessRefused(() -> handler.handle(request)));
     }
 
     private static QueueRequest.Builder about(String queue) throws RefusedException {
-        QueueRules.checkName(queue);
+        QueueRequestChecks.checkName(queue);
         return QueueRequest.newBuilder().setQueue(queue);
     }
 
     private CompletableFuture<SettleResponse> settle(SettleRequest request)
             throws RefusedException {
-        QueueRules.check(request);
+        QueueRequestChecks.check(request);
         return router.askPatiently(
                         QueueRequest.newBuilder()
                                 .setQueue(request.getQueue())
@@ -92,7 +93,7 @@ final class QueueMethods {
     }
 
     private CompletableFuture<ListQueuesResponse> list(ListQueuesRequest request) {
-        Page page = Page.of(request.getPageSize(), request.getPageToken());
+        ListPage page = ListPage.of(request.getPageSize(), request.getPageToken());
         return router.askAll(
                         QueueRequest.newBuilder()
                                 .setList(request)
@@ -129,7 +130,7 @@ final class QueueMethods {
 
     private CompletableFuture<ControlQueueResponse> control(ControlQueueRequest request)
             throws RefusedException {
-        QueueRules.check(request);
+        QueueRequestChecks.check(request);
         return router.askPatiently(about(request.getQueue()).setControl(request).build())
                 .thenApply(QueueResponse::getControl);
     }
@@ -144,7 +145,7 @@ final class QueueMethods {
                 about(request.getQueue())
                         .setValidateOnly(request.getValidateOnly())
                         .setReplays(request.getTo().getAnchor() != Anchor.ANCHOR_LATEST);
-        QueueRules.checkStart(request.getTo(), "to");
+        QueueRequestChecks.checkStart(request.getTo(), "to");
         return topicOf(request.getQueue(), QueueSettings::getTopic)
                 .thenCompose(topic -> topics.find(topic, request.getTo()))
                 .thenCompose(positions -> router.ask(question.setReset(positions).build()))

@@ -3,7 +3,7 @@ package io.taffrail.broker.queues.service;
 
 import io.taffrail.broker.coordinator.CoordinatorLoop;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.queues.decide.Read;
+import io.taffrail.broker.queues.decide.QueueRead;
 import io.taffrail.broker.queues.decide.TaskQueue;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -25,7 +25,7 @@ final class QueueReads {
 
     /** Receiver of the results. */
     interface Listener {
-        void onRead(String name, TaskQueue queue, Read read, Read.Result result);
+        void onRead(String name, TaskQueue queue, QueueRead read, QueueRead.Result result);
     }
 
     /**
@@ -53,7 +53,7 @@ final class QueueReads {
         this.listener = listener;
     }
 
-    void begin(String name, TaskQueue queue, Read read) {
+    void begin(String name, TaskQueue queue, QueueRead read) {
         Key key = new Key(name, read.partition(), read.ofCursor() ? 0 : read.number());
         int taskReads = read.ofCursor() ? 0 : 1;
         boolean isLarge =

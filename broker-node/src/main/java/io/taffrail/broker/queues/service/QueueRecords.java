@@ -24,15 +24,15 @@ import io.taffrail.api.internal.v1.StoredSkip;
 import io.taffrail.api.internal.v1.StoredTaskState;
 import io.taffrail.broker.coordinator.GroupTranslator;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.queues.decide.Controls;
-import io.taffrail.broker.queues.decide.Grant;
-import io.taffrail.broker.queues.decide.Holder;
-import io.taffrail.broker.queues.decide.Mark;
+import io.taffrail.broker.queues.decide.CursorSkip;
+import io.taffrail.broker.queues.decide.QueueDeliveryControls;
 import io.taffrail.broker.queues.decide.QueueRecord;
-import io.taffrail.broker.queues.decide.Range;
-import io.taffrail.broker.queues.decide.Reservation;
-import io.taffrail.broker.queues.decide.Skip;
+import io.taffrail.broker.queues.decide.ScheduledTask;
+import io.taffrail.broker.queues.decide.ScheduledTaskRange;
 import io.taffrail.broker.queues.decide.StoredTask;
+import io.taffrail.broker.queues.decide.TaskGrant;
+import io.taffrail.broker.queues.decide.TaskReservation;
+import io.taffrail.broker.queues.decide.WorkerIdentity;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.batch.Compression;
@@ -185,7 +185,7 @@ final class QueueRecords {
                 .value()
                 .map(entry ->
                         StoredQueue.newBuilder()
-                                .setSettings(QueueRules.toProto(entry.settings()))
+                                .setSettings(QueueRequestChecks.toProto(entry.settings()))
                                 .setDead(entry.dead())
                                 .setExpired(entry.expired())
                                 .setCancelled(entry.cancelled())
@@ -219,7 +219,7 @@ final class QueueRecords {
         return stored.build();
     }
 
-    private static StoredReservation stored(Reservation reservation) {
+    private static StoredReservation stored(TaskReservation reservation) {
         return StoredReservation.newBuilder()
                 .setHolder(stored(reservation.holder()))
                 .setGrantEpoch(reservation.grant().epoch())
@@ -230,7 +230,7 @@ final class QueueRecords {
                 .build();
     }
 
-    private static StoredHolder stored(Holder holder) {
+    private static StoredHolder stored(WorkerIdentity holder) {
         return StoredHolder.newBuilder()
                 .setWorkerId(holder.workerId())
                 .setPrincipal(holder.principal().orElse(""))
@@ -242,7 +242,7 @@ final class QueueRecords {
                 StoredPage.newBuilder()
                         .setGenerationEpoch(page.generation().epoch())
                         .setGenerationNumber(page.generation().number());
-        List<Holder> holders = new ArrayList<>();
+        List<WorkerIdentity> holders = new ArrayList<>();
         for (StoredTask task : page.tasks()) {
             task.holder().filter(holder -> !holders.contains(holder)).ifPresent(holders::add);
             stored.addTasks(
@@ -351,32 +351,32 @@ final class QueueRecords {
                 });
     }
 
-    private static Skip skip(StoredSkip stored) {
-        return new Skip(stored.getLeaderEpoch(), stored.getRunLength(), stored.getDueMs());
+    private static CursorSkip skip(StoredSkip stored) {
+        return new CursorSkip(stored.getLeaderEpoch(), stored.getRunLength(), stored.getDueMs());
     }
 
     private static QueueRecord.Marks marks(StoredRange stored) {
         return new QueueRecord.Marks(
-                new Grant(stored.getGenerationEpoch(), stored.getGenerationNumber()),
-                new Range(
+                new TaskGrant(stored.getGenerationEpoch(), stored.getGenerationNumber()),
+                new ScheduledTaskRange(
                         stored.getBaseOffset(),
                         stored.getLeaderEpoch(),
                         ImmutableLongArray.copyOf(stored.getMarksList())));
     }
 
-    private static Mark mark(StoredLastDue stored) {
-        return new Mark(stored.getDueMs(), stored.getOffset());
+    private static ScheduledTask mark(StoredLastDue stored) {
+        return new ScheduledTask(stored.getDueMs(), stored.getOffset());
     }
 
     private static QueueRecord.Entry entry(String name, StoredQueue stored) throws IOException {
         try {
             return new QueueRecord.Entry(
-                    QueueRules.toModel(name, stored.getSettings()),
+                    QueueRequestChecks.toModel(name, stored.getSettings()),
                     stored.getDead(),
                     stored.getExpired(),
                     stored.getDeadExpired(),
                     stored.getCancelled(),
-                    new Controls(stored.getPaused(), stored.getRatePerSecond()));
+                    new QueueDeliveryControls(stored.getPaused(), stored.getRatePerSecond()));
         } catch (RefusedException e) {
             throw new IOException("the stored settings of queue " + name + " are invalid", e);
         }
@@ -384,7 +384,7 @@ final class QueueRecords {
 
     private static QueueRecord.Cursor cursor(StoredCursor stored) {
         return new QueueRecord.Cursor(
-                new Grant(stored.getGenerationEpoch(), stored.getGenerationNumber()),
+                new TaskGrant(stored.getGenerationEpoch(), stored.getGenerationNumber()),
                 PositionTranslator.toModel(stored.getPosition()),
                 stored.hasLimit() ? OptionalLong.of(stored.getLimit()) : OptionalLong.empty(),
                 new QueueRecord.Seen(
@@ -397,26 +397,26 @@ final class QueueRecords {
                         : Optional.empty());
     }
 
-    private static Reservation reservation(StoredReservation stored) {
-        return new Reservation(
+    private static TaskReservation reservation(StoredReservation stored) {
+        return new TaskReservation(
                 holder(stored.getHolder()),
-                new Grant(stored.getGrantEpoch(), stored.getAfterNumber()),
-                new Grant(stored.getGrantEpoch(), stored.getGrantNumber()),
+                new TaskGrant(stored.getGrantEpoch(), stored.getAfterNumber()),
+                new TaskGrant(stored.getGrantEpoch(), stored.getGrantNumber()),
                 stored.getMaxBytes(),
                 stored.getUntilMs());
     }
 
-    private static Holder holder(StoredHolder stored) {
-        return new Holder(
+    private static WorkerIdentity holder(StoredHolder stored) {
+        return new WorkerIdentity(
                 stored.getWorkerId(),
                 GroupTranslator.unlessEmpty(stored.getPrincipal()).map(String::intern));
     }
 
     private static QueueRecord.Page page(StoredPage stored) {
-        List<Optional<Holder>> holders = new ArrayList<>(List.of(Optional.empty()));
+        List<Optional<WorkerIdentity>> holders = new ArrayList<>(List.of(Optional.empty()));
         stored.getHoldersList().forEach(holder -> holders.add(Optional.of(holder(holder))));
         return new QueueRecord.Page(
-                new Grant(stored.getGenerationEpoch(), stored.getGenerationNumber()),
+                new TaskGrant(stored.getGenerationEpoch(), stored.getGenerationNumber()),
                 stored.getTasksList().stream()
                         .map(task ->
                                 new StoredTask(
@@ -429,7 +429,7 @@ final class QueueRecords {
                                         task.getDueMs(),
                                         task.getPauseMs(),
                                         holders.get(task.getHolder()),
-                                        new Grant(task.getGrantEpoch(), task.getGrantNumber())))
+                                        new TaskGrant(task.getGrantEpoch(), task.getGrantNumber())))
                         .toList());
     }
 

@@ -4,7 +4,7 @@ package io.taffrail.broker.queues.service;
 import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.HealthProblem;
 import io.taffrail.api.v1.QueueDescription;
-import io.taffrail.broker.queues.decide.Delivery;
+import io.taffrail.broker.queues.decide.TaskDelivery;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalDouble;
@@ -43,7 +43,7 @@ public final class QueueReports {
         usedBytes = allUsedBytes;
     }
 
-    void onDelivery(Delivery delivery) {
+    void onDelivery(TaskDelivery delivery) {
         delivered.add(delivery.tasks().size());
         reserved.add(delivery.isReserved() ? 1 : 0);
     }

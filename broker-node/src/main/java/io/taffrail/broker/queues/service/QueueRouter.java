@@ -7,10 +7,10 @@ import io.taffrail.api.internal.v1.QueueResponse;
 import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.coordinator.GroupTopic;
 import io.taffrail.broker.coordinator.QueueAccess;
-import io.taffrail.broker.queues.decide.Queues;
+import io.taffrail.broker.queues.decide.QueueCoordinatorState;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.state.metadata.NoMetadata;
-import io.taffrail.broker.transport.stream.AllOf;
+import io.taffrail.broker.state.metadata.NoMetadataError;
+import io.taffrail.broker.transport.stream.CombinedFutures;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -48,8 +48,8 @@ final class QueueRouter {
 
     /** Asks once. */
     CompletableFuture<QueueResponse> ask(QueueRequest request) {
-        return Failures.unlessRefused(() -> {
-            QueueChanges.require(NoMetadata.refusal(cluster.image()));
+        return QueueCallFailures.unlessRefused(() -> {
+            QueueChanges.require(NoMetadataError.refusal(cluster.image()));
             return access.ask(GroupTopic.partitionOf(request.getQueue()), request)
                     .thenCompose(answer ->
                             answer.map(CompletableFuture::completedFuture)
@@ -64,7 +64,9 @@ final class QueueRouter {
     private CompletableFuture<QueueResponse> withoutCoordinators(QueueRequest request) {
         return cluster.confirmed(Duration.ofSeconds(2))
                 .thenCompose(confirmed ->
-                        confirmed.isEmpty() ? Failures.future(NO_CONTROLLERS) : askAgain(request));
+                        confirmed.isEmpty()
+                                ? QueueCallFailures.future(NO_CONTROLLERS)
+                                : askAgain(request));
     }
 
     private CompletableFuture<QueueResponse> askAgain(QueueRequest request) {
@@ -72,7 +74,9 @@ final class QueueRouter {
         return access.ask(GroupTopic.partitionOf(queue), request)
                 .thenCompose(answer ->
                         answer.map(CompletableFuture::completedFuture)
-                                .orElseGet(() -> Failures.future(Queues.unknown(queue))));
+                                .orElseGet(() ->
+                                        QueueCallFailures.future(
+                                                QueueCoordinatorState.unknown(queue))));
     }
 
     /**
@@ -88,8 +92,8 @@ final class QueueRouter {
         return ask(request)
                 .exceptionallyCompose(thrown -> {
                     // A worker waits for room, but an operator must learn that there is none.
-                    boolean isFull = Failures.of(thrown).error() == LogError.DISK_FULL;
-                    if (!Failures.isPassing(thrown)
+                    boolean isFull = QueueCallFailures.of(thrown).error() == LogError.DISK_FULL;
+                    if (!QueueCallFailures.isPassing(thrown)
                             || (isFull && !request.hasSettle())
                             || call.isCancelled()
                             || clock.nanoTime() - endNanos >= 0) {
@@ -105,7 +109,7 @@ final class QueueRouter {
 
     /** Asks all coordinators. */
     CompletableFuture<List<Optional<QueueResponse>>> askAll(QueueRequest request) {
-        return AllOf.list(
+        return CombinedFutures.list(
                 IntStream.range(0, GroupTopic.PARTITIONS)
                         .mapToObj(partition -> access.ask(partition, request))
                         .toList());

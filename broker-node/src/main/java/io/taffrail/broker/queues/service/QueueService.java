@@ -7,13 +7,13 @@ import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.broker.coordinator.LeaderQueries;
 import io.taffrail.broker.coordinator.QueueAccess;
 import io.taffrail.broker.coordinator.QueueCoordinator;
-import io.taffrail.broker.coordinator.StartOffsets;
-import io.taffrail.broker.groups.consume.Reachability;
+import io.taffrail.broker.coordinator.StartOffsetFinder;
+import io.taffrail.broker.groups.consume.LeaderReachability;
 import io.taffrail.broker.queues.decide.QueueMemory;
 import io.taffrail.broker.records.fetch.FetchMethods;
-import io.taffrail.broker.records.produce.OwnAppends;
-import io.taffrail.broker.state.metadata.ActiveController;
+import io.taffrail.broker.records.produce.InternalAppends;
 import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.broker.state.metadata.ControllerRequests;
 import io.taffrail.broker.transport.connection.MethodDefinitions;
 import io.taffrail.model.Clock;
 import io.taffrail.model.config.TopicDefaults;
@@ -32,7 +32,7 @@ import java.util.function.Supplier;
 public final class QueueService {
     private final Environment environment;
     private final QueueEnvironment shared;
-    private final LetterRoutes routes;
+    private final DeadLetterCycleCheck routes;
 
     /** Way to all coordinators. It comes later, because they are built from {@link #newLoader}. */
     private final CompletableFuture<QueueRouter> routing = new CompletableFuture<>();
@@ -47,10 +47,10 @@ public final class QueueService {
      */
     public record Environment(
             ClusterView cluster,
-            ActiveController controller,
+            ControllerRequests controller,
             FetchMethods fetch,
-            OwnAppends appends,
-            Reachability reachability,
+            InternalAppends appends,
+            LeaderReachability reachability,
             TopicDefaults defaults,
             Executor workers,
             ScheduledExecutorService timer,
@@ -63,7 +63,7 @@ public final class QueueService {
         this.environment = environment;
         ClusterView cluster = environment.cluster();
         this.routes =
-                new LetterRoutes(
+                new DeadLetterCycleCheck(
                         request -> routing.thenCompose(router -> router.askAll(request)),
                         environment.timer());
         this.shared =
@@ -71,9 +71,9 @@ public final class QueueService {
                         cluster,
                         environment.defaults(),
                         new QueueMemory(environment.maxBytes()),
-                        new Transit(environment.maxBytes()),
+                        new QueueInFlightBudget(environment.maxBytes()),
                         new TaskReader(cluster, environment.fetch()::read),
-                        new DeadLetters(
+                        new DeadLetterWriter(
                                 cluster,
                                 routes,
                                 environment.appends()::append,
@@ -106,14 +106,15 @@ public final class QueueService {
         routing.complete(router);
         TopicPositions topics =
                 new TopicPositions(
-                        environment.cluster(), new StartOffsets(shared.leaders().uncommitted()));
+                        environment.cluster(),
+                        new StartOffsetFinder(shared.leaders().uncommitted()));
         List<ServerMethodDefinition<?, ?>> methods =
                 new ArrayList<>(
                         new QueueMethods(
                                         router,
                                         topics,
-                                        new QueuePuts(router, routes, topics, environment),
-                                        new JobCalls(router, environment))
+                                        new PutQueueMethod(router, routes, topics, environment),
+                                        new TaskAdminCalls(router, environment))
                                 .definitions());
         methods.add(
                 ServerMethodDefinition.create(

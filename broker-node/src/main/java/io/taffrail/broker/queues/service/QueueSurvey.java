@@ -6,8 +6,8 @@ import io.taffrail.api.v1.DescribeQueueResponse;
 import io.taffrail.broker.coordinator.CoordinatorLoop;
 import io.taffrail.broker.coordinator.LeaderQueries;
 import io.taffrail.broker.coordinator.LeaderQueries.Question;
-import io.taffrail.broker.queues.decide.QueueFigures;
-import io.taffrail.broker.queues.decide.Queues;
+import io.taffrail.broker.queues.decide.QueueCoordinatorState;
+import io.taffrail.broker.queues.decide.QueueStatistics;
 import io.taffrail.broker.queues.decide.TaskQueue;
 import io.taffrail.model.LogFailure;
 import java.time.Duration;
@@ -29,8 +29,8 @@ final class QueueSurvey {
 
     private final CoordinatorLoop loop;
     private final QueueEnvironment environment;
-    private final Queues queues;
-    private final QueueRounds rounds;
+    private final QueueCoordinatorState queues;
+    private final QueueWriteRounds rounds;
     private final List<CompletableFuture<SortedMap<String, DescribeQueueResponse>>> ofNext =
             new ArrayList<>();
     private final List<CompletableFuture<SortedMap<String, DescribeQueueResponse>>> ofRunning =
@@ -39,7 +39,10 @@ final class QueueSurvey {
     private long dueNanos;
 
     QueueSurvey(
-            CoordinatorLoop loop, QueueEnvironment environment, Queues queues, QueueRounds rounds) {
+            CoordinatorLoop loop,
+            QueueEnvironment environment,
+            QueueCoordinatorState queues,
+            QueueWriteRounds rounds) {
         this.loop = loop;
         this.environment = environment;
         this.queues = queues;
@@ -93,15 +96,15 @@ final class QueueSurvey {
     }
 
     private void onEnds(SurveyAnswers ends) {
-        CensusRound census = new CensusRound(loop, environment);
+        BacklogScan census = new BacklogScan(loop, environment);
         queues.all().values().forEach(queue -> update(queue, ends, census));
         census.run(() -> onCounted(ends));
     }
 
     private void onCounted(SurveyAnswers ends) {
-        SortedMap<String, QueueFigures> figures = new TreeMap<>();
+        SortedMap<String, QueueStatistics> figures = new TreeMap<>();
         queues.all().forEach((name, queue) -> figures.put(name, queue.figures()));
-        List<QueueFigures.Partition> partitions =
+        List<QueueStatistics.Partition> partitions =
                 figures.values().stream().flatMap(each -> each.partitions().stream()).toList();
         List<Question> oldest = figures.values().stream().flatMap(ends::appendTimes).toList();
         List<Question> blocked =
@@ -110,15 +113,15 @@ final class QueueSurvey {
                 () -> ask(oldest, blocked, times -> finish(figures, ends.with(times))), this::fail);
     }
 
-    private static void update(TaskQueue queue, SurveyAnswers ends, CensusRound census) {
-        for (QueueFigures.Partition partition : queue.partitions()) {
+    private static void update(TaskQueue queue, SurveyAnswers ends, BacklogScan census) {
+        for (QueueStatistics.Partition partition : queue.partitions()) {
             ends.start(partition).ifPresent(start -> queue.onLogStart(partition.id(), start));
             ends.end(partition).ifPresent(end -> queue.onEnd(partition.id(), end));
             ends.stableEnd(partition).ifPresent(end -> census.add(queue, partition, end));
         }
     }
 
-    private void finish(SortedMap<String, QueueFigures> figures, SurveyAnswers results) {
+    private void finish(SortedMap<String, QueueStatistics> figures, SurveyAnswers results) {
         QueueDescriptions descriptions =
                 new QueueDescriptions(
                         environment.cluster().image(),

@@ -69,7 +69,7 @@ record RemoteQueue(
         return image.topic(job.getTopic())
                 .filter(topic -> job.getPartition() < topic.partitions().size())
                 .map(topic ->
-                        JobAnswers.place(
+                        TaskStatusAnswers.place(
                                 new PartitionId(topic.topic().topicId(), job.getPartition()),
                                 job.getOffset()));
     }
@@ -110,7 +110,8 @@ record RemoteQueue(
     private CompletableFuture<ReadResponse> read(
             JobPlace from, int maxRecords, Isolation isolation) {
         if (isCancelled.getAsBoolean()) {
-            return Failures.future(LogFailure.of(LogError.RECONNECT, "the call was cancelled"));
+            return QueueCallFailures.future(
+                    LogFailure.of(LogError.RECONNECT, "the call was cancelled"));
         }
         ReadRequest.Builder request =
                 requestFor(from).setMaxRecords(maxRecords).setIsolation(isolation);
@@ -119,7 +120,7 @@ record RemoteQueue(
                 .fetch()
                 .read(request.build())
                 .exceptionallyCompose(thrown -> {
-                    LogFailure why = Failures.of(thrown);
+                    LogFailure why = QueueCallFailures.of(thrown);
                     if (why.error() != LogError.OFFSET_OUT_OF_RANGE) {
                         return CompletableFuture.failedFuture(thrown);
                     }
@@ -185,7 +186,9 @@ record RemoteQueue(
     TaskDescription describe(JobState state, Optional<ConsumedRecord> record) {
         TaskName own = nameOf(state.getPlace());
         TaskDescription.Builder job =
-                state.getDescription().toBuilder().setName(own).setState(JobAnswers.shown(state));
+                state.getDescription().toBuilder()
+                        .setName(own)
+                        .setState(TaskStatusAnswers.shown(state));
         if (isLetter(state.getPlace())) {
             job.setLetter(own);
         }
@@ -205,7 +208,7 @@ record RemoteQueue(
                         job.setState(TaskState.TASK_STATE_DELAYED).setDueTimeMs(dueMs);
                     }
                     if (job.hasLetter()) {
-                        LetterHeaders.describe(content, settings.getTopic(), job);
+                        DeadLetterHeaders.describe(content, settings.getTopic(), job);
                     }
                 });
         return job.build();

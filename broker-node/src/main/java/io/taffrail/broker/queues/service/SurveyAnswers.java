@@ -3,8 +3,8 @@ package io.taffrail.broker.queues.service;
 
 import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.broker.coordinator.LeaderQueries.Question;
-import io.taffrail.broker.queues.decide.QueueFigures;
-import io.taffrail.broker.queues.decide.QueueFigures.Partition;
+import io.taffrail.broker.queues.decide.QueueStatistics;
+import io.taffrail.broker.queues.decide.QueueStatistics.Partition;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -56,7 +56,7 @@ record SurveyAnswers(Map<Question, OffsetResult> committed, Map<Question, Offset
     }
 
     /** Returns the questions about committed records that the two ages of a queue need. */
-    Stream<Question> appendTimes(QueueFigures figures) {
+    Stream<Question> appendTimes(QueueStatistics figures) {
         return figures.partitions().stream()
                 .flatMap(each ->
                         Stream.of(
@@ -110,7 +110,7 @@ record SurveyAnswers(Map<Question, OffsetResult> committed, Map<Question, Offset
     }
 
     /** Returns the longest time for which an unfinished record has been due. */
-    Optional<Long> dueAgeMs(Partition partition, QueueFigures.Due due, long nowMs) {
+    Optional<Long> dueAgeMs(Partition partition, QueueStatistics.Due due, long nowMs) {
         return ageMs(partition, due.undatedOffset(), nowMs - due.delayMs())
                 .map(ageMs -> Math.max(ageMs, nowMs - due.knownMs()));
     }

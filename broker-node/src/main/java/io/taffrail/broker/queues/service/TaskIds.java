@@ -4,7 +4,7 @@ package io.taffrail.broker.queues.service;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.queues.decide.Grant;
+import io.taffrail.broker.queues.decide.TaskGrant;
 import io.taffrail.broker.queues.decide.TaskId;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
@@ -24,7 +24,7 @@ final class TaskIds {
     static final int CHARACTERS = 59;
 
     /** Worker, and the last grant that it has received (Q4). */
-    record Resume(long workerId, Grant received) {}
+    record Resume(long workerId, TaskGrant received) {}
 
     private final String queue;
     private final byte[] name;
@@ -52,16 +52,16 @@ final class TaskIds {
         return new TaskId(
                 new PartitionId(TopicId.read(bytes), bytes.getInt()),
                 bytes.getLong(),
-                new Grant(bytes.getInt(), bytes.getLong()));
+                new TaskGrant(bytes.getInt(), bytes.getLong()));
     }
 
     Resume resume(String text, String field) throws RefusedException {
         ByteBuffer bytes = decode(text, RESUME_BYTES, field, "the resume of a worker");
-        return new Resume(bytes.getLong(), new Grant(bytes.getInt(), bytes.getLong()));
+        return new Resume(bytes.getLong(), new TaskGrant(bytes.getInt(), bytes.getLong()));
     }
 
     /** Fills the {@code rest} of the array {@code all}, and returns that as text. */
-    private String encode(byte[] all, ByteBuffer rest, Grant grant) {
+    private String encode(byte[] all, ByteBuffer rest, TaskGrant grant) {
         rest.putInt(grant.epoch()).putLong(grant.number());
         rest.putInt(checksum(all, rest.position()));
         return Base64.getUrlEncoder().withoutPadding().encodeToString(all);

@@ -9,8 +9,8 @@ import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.StartPosition;
-import io.taffrail.broker.queues.decide.QueueSettings;
-import io.taffrail.broker.queues.decide.Read;
+import io.taffrail.broker.queues.decide.QueueRead;
+import io.taffrail.broker.queues.decide.TaskQueueSettings;
 import io.taffrail.broker.queues.decide.TaskRecord;
 import io.taffrail.broker.state.metadata.ClusterView;
 import io.taffrail.model.LogError;
@@ -40,7 +40,7 @@ final class TaskReader {
     /**
      * @param hasMore whether the partition has further records
      */
-    record Answer(Read.Result result, boolean hasMore) {}
+    record Answer(QueueRead.Result result, boolean hasMore) {}
 
     TaskReader(ClusterView cluster, Function<ReadRequest, CompletableFuture<ReadResponse>> reads) {
 
@@ -56,7 +56,7 @@ final class TaskReader {
      *     records later
      */
     CompletableFuture<Answer> read(
-            QueueSettings settings, Read read, int maxBytes, boolean isBulk) {
+            TaskQueueSettings settings, QueueRead read, int maxBytes, boolean isBulk) {
         Optional<TopicImage> topic = cluster.image().topic(read.partition().topicId());
         if (topic.isEmpty()) {
             return CompletableFuture.completedFuture(
@@ -68,18 +68,23 @@ final class TaskReader {
     }
 
     static Answer failed(LogFailure why) {
-        return new Answer(new Read.Failed(why), false);
+        return new Answer(new QueueRead.Failed(why), false);
     }
 
     private final class Call {
         private final CompletableFuture<Answer> answer = new CompletableFuture<>();
-        private final QueueSettings settings;
-        private final Read read;
+        private final TaskQueueSettings settings;
+        private final QueueRead read;
         private final TopicImage topic;
         private final int maxBytes;
         private final boolean isBulk;
 
-        Call(QueueSettings settings, Read read, TopicImage topic, int maxBytes, boolean isBulk) {
+        Call(
+                TaskQueueSettings settings,
+                QueueRead read,
+                TopicImage topic,
+                int maxBytes,
+                boolean isBulk) {
             this.settings = settings;
             this.read = read;
             this.topic = topic;
@@ -112,7 +117,7 @@ final class TaskReader {
                         if (thrown == null) {
                             answer.complete(found);
                         } else if (!answer.isDone()) {
-                            onFailure(Failures.of(thrown), isConfirmed);
+                            onFailure(QueueCallFailures.of(thrown), isConfirmed);
                         }
                     });
         }
@@ -122,8 +127,8 @@ final class TaskReader {
          * positions that are right (Q12).
          */
         private void onFailure(LogFailure why, boolean isConfirmed) {
-            Read.Result result = result(why);
-            if (isConfirmed || !(result instanceof Read.Truncated)) {
+            QueueRead.Result result = result(why);
+            if (isConfirmed || !(result instanceof QueueRead.Truncated)) {
                 answer.complete(new Answer(result, false));
                 return;
             }
@@ -138,11 +143,11 @@ final class TaskReader {
                             });
         }
 
-        private Read.Result result(LogFailure why) {
+        private QueueRead.Result result(LogFailure why) {
             Function<String, Optional<Long>> number =
                     key -> Optional.ofNullable(why.metadata().get(key)).map(Long::valueOf);
             if (why.error() == LogError.LOG_TRUNCATED) {
-                return new Read.Truncated(
+                return new QueueRead.Truncated(
                         new LogPosition(
                                 number.apply("diverging_offset").orElseThrow(),
                                 number.apply("diverging_epoch").stream()
@@ -150,18 +155,18 @@ final class TaskReader {
                                         .findFirst()));
             }
             if (why.error() != LogError.OFFSET_OUT_OF_RANGE) {
-                return new Read.Failed(why);
+                return new QueueRead.Failed(why);
             }
             long offset = read.from().offset();
             return number.apply("log_start_offset")
                     .filter(start -> start > offset)
-                    .<Read.Result>map(Read.Deleted::new)
+                    .<QueueRead.Result>map(QueueRead.Deleted::new)
                     .or(() ->
                             number.apply("high_watermark")
                                     .filter(end -> end < offset)
                                     .map(end -> new LogPosition(end, OptionalInt.empty()))
-                                    .map(Read.Truncated::new))
-                    .orElseGet(() -> new Read.Failed(why));
+                                    .map(QueueRead.Truncated::new))
+                    .orElseGet(() -> new QueueRead.Failed(why));
         }
 
         private Answer records(ReadResponse response) {
@@ -177,7 +182,7 @@ final class TaskReader {
                                         : DeliveryTime.ofRecord(content)));
             }
             return new Answer(
-                    new Read.Records(records, PositionTranslator.toModel(response.getNext())),
+                    new QueueRead.Records(records, PositionTranslator.toModel(response.getNext())),
                     response.getNext().getOffset() < response.getHighWatermark());
         }
 

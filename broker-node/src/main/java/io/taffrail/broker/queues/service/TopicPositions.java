@@ -4,9 +4,9 @@ package io.taffrail.broker.queues.service;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.QueuePositions;
 import io.taffrail.api.v1.StartPosition;
-import io.taffrail.broker.coordinator.StartOffsets;
+import io.taffrail.broker.coordinator.StartOffsetFinder;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.state.metadata.MissingTopic;
+import io.taffrail.broker.state.metadata.MissingTopicErrors;
 import io.taffrail.model.cluster.TopicImage;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
  * Finder of topics, and of positions in all their partitions. Futures fail with a {@link
  * StatusRuntimeException}. Thread-safe.
  */
-record TopicPositions(ClusterView cluster, StartOffsets offsets) {
+record TopicPositions(ClusterView cluster, StartOffsetFinder offsets) {
     private static final Duration CATCH_UP = Duration.ofSeconds(2);
 
     /**
@@ -27,7 +27,7 @@ record TopicPositions(ClusterView cluster, StartOffsets offsets) {
                         image.topic(name)
                                 .orElseThrow(() ->
                                         StatusTranslator.toException(
-                                                MissingTopic.failure(
+                                                MissingTopicErrors.failure(
                                                         image,
                                                         "there is no topic '"
                                                                 + name

@@ -3,8 +3,8 @@ package io.taffrail.broker.queues.service;
 
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.QueueResponse;
-import io.taffrail.broker.queues.decide.Holder;
-import io.taffrail.broker.queues.decide.Poll;
+import io.taffrail.broker.queues.decide.WorkerIdentity;
+import io.taffrail.broker.queues.decide.WorkerPoll;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.LinkedHashMap;
@@ -21,20 +21,20 @@ final class WaitingPolls {
     private static final LogFailure REPLACED =
             LogFailure.of(LogError.RECONNECT, "the worker's stream has ended, or has asked again");
 
-    private record Key(String queue, Holder holder, long stream) {}
+    private record Key(String queue, WorkerIdentity holder, long stream) {}
 
     private final Map<Key, CompletableFuture<QueueResponse>> answers = new LinkedHashMap<>();
 
-    void add(String queue, Poll poll, CompletableFuture<QueueResponse> answer) {
+    void add(String queue, WorkerPoll poll, CompletableFuture<QueueResponse> answer) {
         end(queue, poll.holder(), poll.stream());
         answers.put(new Key(queue, poll.holder(), poll.stream()), answer);
     }
 
-    CompletableFuture<QueueResponse> take(String queue, Poll poll) {
+    CompletableFuture<QueueResponse> take(String queue, WorkerPoll poll) {
         return answers.remove(new Key(queue, poll.holder(), poll.stream()));
     }
 
-    void end(String queue, Holder holder, long stream) {
+    void end(String queue, WorkerIdentity holder, long stream) {
         Optional.ofNullable(answers.remove(new Key(queue, holder, stream)))
                 .ifPresent(answer ->
                         answer.completeExceptionally(StatusTranslator.toException(REPLACED)));

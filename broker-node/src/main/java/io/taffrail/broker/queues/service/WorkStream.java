@@ -12,11 +12,11 @@ import io.taffrail.api.internal.v1.QueueRequest;
 import io.taffrail.api.internal.v1.QueueResponse;
 import io.taffrail.api.v1.WorkRequest;
 import io.taffrail.api.v1.WorkResponse;
-import io.taffrail.broker.Subscription;
-import io.taffrail.broker.groups.consume.Reachability;
-import io.taffrail.broker.queues.decide.Grant;
+import io.taffrail.broker.ListenerRegistration;
+import io.taffrail.broker.groups.consume.LeaderReachability;
+import io.taffrail.broker.queues.decide.TaskGrant;
 import io.taffrail.broker.security.CallRights;
-import io.taffrail.broker.transport.connection.Redirects;
+import io.taffrail.broker.transport.connection.ClientRedirects;
 import io.taffrail.broker.transport.connection.StreamLifetime;
 import io.taffrail.broker.transport.stream.ServerStream;
 import io.taffrail.broker.transport.stream.StreamFailure;
@@ -58,7 +58,7 @@ final class WorkStream implements StreamHandler<WorkRequest> {
     private final StreamLifetime lifetime;
     private final Runnable redirect;
     private final long number;
-    private Subscription stopping = () -> {};
+    private ListenerRegistration stopping = () -> {};
     private WorkRequest request; // null until it has arrived
     private String resume = "";
     private String topic = ""; // until the coordinator has named it
@@ -80,7 +80,7 @@ final class WorkStream implements StreamHandler<WorkRequest> {
         this.router = router;
         this.stream = stream;
         this.lifetime = StreamLifetime.of(call);
-        this.redirect = Redirects.of(call);
+        this.redirect = ClientRedirects.of(call);
         this.number = randomNumber() | 1;
     }
 
@@ -105,12 +105,12 @@ final class WorkStream implements StreamHandler<WorkRequest> {
             if (request != null) {
                 throw RefusedException.invalidArgument("queue", "Work takes only one request");
             }
-            QueueRules.check(received);
+            QueueRequestChecks.check(received);
             TaskIds ids = new TaskIds(received.getQueue());
             resume =
                     ids.of(
                             received.getResume().isEmpty()
-                                    ? new TaskIds.Resume(randomNumber(), Grant.NONE)
+                                    ? new TaskIds.Resume(randomNumber(), TaskGrant.NONE)
                                     : ids.resume(received.getResume(), "resume"));
         } catch (RefusedException e) {
             end(e.failure());
@@ -170,8 +170,8 @@ final class WorkStream implements StreamHandler<WorkRequest> {
     }
 
     private void onFailure(Throwable thrown) {
-        if (Failures.isPassing(thrown)) {
-            lastFailure = Failures.of(thrown).message();
+        if (QueueCallFailures.isPassing(thrown)) {
+            lastFailure = QueueCallFailures.of(thrown).message();
             var _ = router.pause().thenRun(() -> stream.later(() -> asking = false));
         } else {
             clientMayRun = true;
@@ -236,7 +236,7 @@ final class WorkStream implements StreamHandler<WorkRequest> {
     @Override
     public void onTick() {
         Optional<String> obstacle =
-                isSilentFor(Reachability.SILENCE)
+                isSilentFor(LeaderReachability.SILENCE)
                         ? Optional.of(
                                 "cannot use the coordinator of the queue (" + lastFailure + ")")
                         : environment.reachability().findObstacle(List.of());

@@ -8,10 +8,10 @@ import io.taffrail.api.internal.v1.QueueResponse;
 import io.taffrail.api.v1.Task;
 import io.taffrail.api.v1.WorkResponse;
 import io.taffrail.broker.coordinator.GroupTranslator;
-import io.taffrail.broker.queues.decide.Delivery;
-import io.taffrail.broker.queues.decide.Grant;
-import io.taffrail.broker.queues.decide.Holder;
-import io.taffrail.broker.queues.decide.Poll;
+import io.taffrail.broker.queues.decide.TaskDelivery;
+import io.taffrail.broker.queues.decide.TaskGrant;
+import io.taffrail.broker.queues.decide.WorkerIdentity;
+import io.taffrail.broker.queues.decide.WorkerPoll;
 import io.taffrail.model.RefusedException;
 import java.util.Optional;
 
@@ -23,17 +23,17 @@ final class WorkTranslator {
         return GroupTranslator.unlessEmpty(request.getPrincipal());
     }
 
-    static Holder holder(QueueRequest request, String resume) throws RefusedException {
-        return new Holder(
+    static WorkerIdentity holder(QueueRequest request, String resume) throws RefusedException {
+        return new WorkerIdentity(
                 new TaskIds(request.getQueue()).resume(resume, "resume").workerId(),
                 principal(request));
     }
 
-    static Poll toPoll(QueueRequest request) throws RefusedException {
+    static WorkerPoll toPoll(QueueRequest request) throws RefusedException {
         PollTasks poll = request.getPoll();
         TaskIds.Resume resume = new TaskIds(request.getQueue()).resume(poll.getResume(), "resume");
-        return new Poll(
-                new Holder(resume.workerId(), principal(request)),
+        return new WorkerPoll(
+                new WorkerIdentity(resume.workerId(), principal(request)),
                 poll.getStream(),
                 poll.getMaxTasks(),
                 poll.getMaxBytes(),
@@ -42,11 +42,11 @@ final class WorkTranslator {
                 poll.getName());
     }
 
-    static QueueResponse toProto(String queue, Delivery delivery) {
+    static QueueResponse toProto(String queue, TaskDelivery delivery) {
         TaskIds ids = new TaskIds(queue);
         WorkResponse.Builder response = WorkResponse.newBuilder();
-        Grant received = delivery.poll().received();
-        for (Delivery.Dealt task : delivery.tasks()) {
+        TaskGrant received = delivery.poll().received();
+        for (TaskDelivery.AssignedTask task : delivery.tasks()) {
             TaskContent content = TaskContent.of(task.record());
             response.addTasks(
                     Task.newBuilder()

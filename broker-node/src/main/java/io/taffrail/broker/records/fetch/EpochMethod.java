@@ -7,7 +7,7 @@ import io.taffrail.api.internal.v1.EpochServiceGrpc;
 import io.taffrail.api.internal.v1.ListEpochsRequest;
 import io.taffrail.api.internal.v1.ListEpochsResponse;
 import io.taffrail.api.internal.v1.ProgressTarget;
-import io.taffrail.broker.replication.Replicas;
+import io.taffrail.broker.replication.ReplicaSupervisor;
 import io.taffrail.broker.transport.connection.MethodDefinitions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -16,9 +16,9 @@ import java.util.concurrent.CompletableFuture;
 public final class EpochMethod {
     private static final int NO_REPLICA = -1;
 
-    private final Replicas replicas;
+    private final ReplicaSupervisor replicas;
 
-    public EpochMethod(Replicas replicas) {
+    public EpochMethod(ReplicaSupervisor replicas) {
         this.replicas = replicas;
     }
 

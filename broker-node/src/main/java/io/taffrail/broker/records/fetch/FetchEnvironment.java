@@ -2,9 +2,9 @@
 package io.taffrail.broker.records.fetch;
 
 import io.taffrail.broker.MemoryPlan;
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.records.trace.RequestTraces;
-import io.taffrail.broker.replication.api.Partitions;
+import io.taffrail.broker.replication.api.PartitionLocator;
 import io.taffrail.broker.state.metadata.ClusterView;
 import io.taffrail.model.Clock;
 import java.util.concurrent.Executor;
@@ -19,8 +19,8 @@ import java.util.concurrent.ScheduledExecutorService;
  */
 public record FetchEnvironment(
         int brokerId,
-        Partitions partitions,
-        Forwarding forwarding,
+        PartitionLocator partitions,
+        RequestForwarder forwarding,
         ClusterView cluster,
         Executor readers,
         ScheduledExecutorService timer,

@@ -20,9 +20,9 @@ import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.broker.records.trace.TraceContext;
-import io.taffrail.broker.transport.stream.ByteBudget;
 import io.taffrail.broker.transport.stream.EntrySource;
 import io.taffrail.broker.transport.stream.InjectingAllocator;
+import io.taffrail.broker.transport.stream.ResponseMemoryBudget;
 import io.taffrail.broker.transport.stream.ServerStream;
 import io.taffrail.broker.transport.stream.ServingPath;
 import io.taffrail.broker.transport.stream.StreamResponse;
@@ -78,9 +78,10 @@ public final class FetchMethods {
                         limits,
                         observer,
                         new NearbyReplicas(environment),
-                        new LogReads(source, zeroCopy, environment.memory().maxResponseObjects()),
+                        new ReadEncodings(
+                                source, zeroCopy, environment.memory().maxResponseObjects()),
                         zeroCopy,
-                        new ByteBudget(limits.heldBytes(), observer::heldBytes),
+                        new ResponseMemoryBudget(limits.heldBytes(), observer::heldBytes),
                         injecting());
     }
 
@@ -141,7 +142,7 @@ public final class FetchMethods {
                                 marshaller(FetchResponse.getDefaultInstance()))
                         .build();
         return ServerMethodDefinition.create(
-                method, (call, headers) -> FetchStream.start(services, call, headers));
+                method, (call, headers) -> FetchStreamHandler.start(services, call, headers));
     }
 
     private ServerMethodDefinition<ReadRequest, ReadResponse> read() {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.records.fetch;
 
-import io.taffrail.broker.transport.stream.ByteBudget;
 import io.taffrail.broker.transport.stream.InjectingAllocator;
+import io.taffrail.broker.transport.stream.ResponseMemoryBudget;
 import io.taffrail.broker.transport.stream.ZeroCopy;
 import java.util.Optional;
 
@@ -17,7 +17,7 @@ record FetchServices(
         FetchLimits limits,
         FetchObserver observer,
         NearbyReplicas nearby,
-        LogReads reads,
+        ReadEncodings reads,
         ZeroCopy zeroCopy,
-        ByteBudget budget,
+        ResponseMemoryBudget budget,
         Optional<InjectingAllocator> injecting) {}

@@ -6,9 +6,9 @@ import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.broker.records.forward.FetchLinks;
-import io.taffrail.broker.transport.connection.ParsedSize;
+import io.taffrail.broker.transport.connection.RequestHeapEstimate;
 import io.taffrail.broker.transport.stream.ServerStream;
-import io.taffrail.broker.transport.stream.SlotPump;
+import io.taffrail.broker.transport.stream.SlotSender;
 import io.taffrail.broker.transport.stream.SlotTable;
 import io.taffrail.broker.transport.stream.StreamResponse;
 import io.taffrail.model.LogError;
@@ -42,9 +42,9 @@ public final class FetchSlots implements FetchSlot.Owner {
     private final FetchServices services;
     private final ServerStream<?, StreamResponse> stream;
     private final Receiver receiver;
-    private final SlotPump pump;
+    private final SlotSender pump;
     private final FetchLinks links;
-    private final FetchParts parts;
+    private final FetchStreamContext parts;
     private final SlotTable<FetchSlot> slots;
     private boolean halfClosed;
 
@@ -53,9 +53,9 @@ public final class FetchSlots implements FetchSlot.Owner {
         this.services = services;
         this.stream = stream;
         this.receiver = receiver;
-        this.pump = new SlotPump(stream, environment.readers(), services.budget().share());
+        this.pump = new SlotSender(stream, environment.readers(), services.budget().share());
         this.links = environment.forwarding().fetchLinks(stream.callbacks());
-        this.parts = new FetchParts(services, stream, pump, receiver::onResponse);
+        this.parts = new FetchStreamContext(services, stream, pump, receiver::onResponse);
         this.slots = new SlotTable<>(services.limits().maxSlotsPerStream());
     }
 
@@ -78,7 +78,7 @@ public final class FetchSlots implements FetchSlot.Owner {
                             "a stream has at most %d slots"
                                     .formatted(services.limits().maxSlotsPerStream())));
         }
-        long optionsBytes = ParsedSize.ofSlot(open);
+        long optionsBytes = RequestHeapEstimate.ofSlot(open);
         LocalFetchSlot slot = new LocalFetchSlot(number, open, parts, this);
         slots.add(number, slot);
         slots.keeps(number, optionsBytes);
@@ -113,7 +113,7 @@ public final class FetchSlots implements FetchSlot.Owner {
 
     /** Asks a slot to end. The receiver gets its last response. */
     public void close(int number) {
-        slots.get(number).ifPresent(slot -> slot.end(Failures.OK));
+        slots.get(number).ifPresent(slot -> slot.end(ReadErrors.OK));
     }
 
     /** Ends a slot with an error. Returns false if there is no such slot. */
@@ -153,7 +153,7 @@ public final class FetchSlots implements FetchSlot.Owner {
         pump.runWhile(accepts);
     }
 
-    SlotPump pump() {
+    SlotSender pump() {
         return pump;
     }
 

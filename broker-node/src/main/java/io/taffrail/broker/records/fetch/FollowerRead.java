@@ -3,7 +3,7 @@ package io.taffrail.broker.records.fetch;
 
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.ReadResponse;
-import io.taffrail.broker.transport.stream.ByteBudget;
+import io.taffrail.broker.transport.stream.ResponseMemoryBudget;
 import io.taffrail.broker.transport.stream.StreamThread;
 import io.taffrail.model.LogFailure;
 import java.time.Duration;
@@ -38,10 +38,10 @@ final class FollowerRead implements LocalRead.Call {
     private final Owner owner;
     private final Executor disk;
     private final LocalRead read;
-    private final ReportedState reported = new ReportedState();
+    private final ReportedPartitionState reported = new ReportedPartitionState();
     private final StreamThread turns = StreamThread.on(this::runWatched);
     private final AtomicBoolean decided = new AtomicBoolean();
-    private Optional<ByteBudget.Charge> charge = Optional.empty();
+    private Optional<ResponseMemoryBudget.Charge> charge = Optional.empty();
 
     FollowerRead(
             FetchServices services,
@@ -66,7 +66,7 @@ final class FollowerRead implements LocalRead.Call {
         decided.set(true);
         turns.execute(() -> {
             read.release();
-            charge.ifPresent(ByteBudget.Charge::release);
+            charge.ifPresent(ResponseMemoryBudget.Charge::release);
         });
     }
 

@@ -8,8 +8,8 @@ import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.broker.records.forward.FetchLink;
 import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
-import io.taffrail.broker.transport.stream.ByteBudget;
-import io.taffrail.broker.transport.stream.SlotPump;
+import io.taffrail.broker.transport.stream.ResponseMemoryBudget;
+import io.taffrail.broker.transport.stream.SlotSender;
 import io.taffrail.broker.transport.stream.StreamResponse;
 import java.time.Duration;
 import java.util.Optional;
@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * Slot at another broker. Passes credit to that broker, and its responses to the client, one at a
  * time. On the stream's thread.
  */
-final class ForwardedFetchSlot implements SlotSource, SlotPump.Slot, FetchLink.SlotListener {
+final class ForwardedFetchSlot implements SlotSource, SlotSender.Slot, FetchLink.SlotListener {
     /**
      * Time for the first response. The link may have been silent before, because it had no slot at
      * a follower.
@@ -30,7 +30,7 @@ final class ForwardedFetchSlot implements SlotSource, SlotPump.Slot, FetchLink.S
 
     private final int number;
     private final FetchLink link;
-    private final FetchParts parts;
+    private final FetchStreamContext parts;
     private final Consumer<FetchResponse> onEnd;
     private int numberThere;
     private long openedNanos;
@@ -38,7 +38,7 @@ final class ForwardedFetchSlot implements SlotSource, SlotPump.Slot, FetchLink.S
     private boolean ended;
 
     ForwardedFetchSlot(
-            int number, FetchLink link, FetchParts parts, Consumer<FetchResponse> onEnd) {
+            int number, FetchLink link, FetchStreamContext parts, Consumer<FetchResponse> onEnd) {
         this.number = number;
         this.link = link;
         this.parts = parts;
@@ -83,7 +83,7 @@ final class ForwardedFetchSlot implements SlotSource, SlotPump.Slot, FetchLink.S
             return false;
         }
         int contentBytes = arrived.content().readableBytes();
-        Optional<ByteBudget.Charge> room =
+        Optional<ResponseMemoryBudget.Charge> room =
                 contentBytes == 0 ? Optional.empty() : parts.pump().reserve(this, contentBytes);
         if (contentBytes > 0 && room.isEmpty()) {
             return false;
@@ -102,7 +102,8 @@ final class ForwardedFetchSlot implements SlotSource, SlotPump.Slot, FetchLink.S
      * Creates the response. Corrects the charge first, because the budget may have reserved less
      * than the content needs.
      */
-    private StreamResponse answer(FetchResponse header, ByteBuf content, ByteBudget.Charge charge) {
+    private StreamResponse answer(
+            FetchResponse header, ByteBuf content, ResponseMemoryBudget.Charge charge) {
         charge.resize(content.readableBytes());
         boolean complete = false;
         try {

@@ -123,7 +123,7 @@ final class ListOffsetsCall {
                             if (confirmed) {
                                 answerHere(lookup, log, answer);
                             } else {
-                                refuse(lookup.asked(), Failures.unconfirmedLeader(log), answer);
+                                refuse(lookup.asked(), ReadErrors.unconfirmedLeader(log), answer);
                             }
                         })
                         .exceptionally(thrown -> {

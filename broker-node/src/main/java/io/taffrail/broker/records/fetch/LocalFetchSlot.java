@@ -7,12 +7,12 @@ import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.PartitionEnds;
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.records.trace.TraceContext;
 import io.taffrail.broker.replication.api.PartitionLookup;
-import io.taffrail.broker.transport.stream.ByteBudget;
-import io.taffrail.broker.transport.stream.ReadSize;
-import io.taffrail.broker.transport.stream.SlotPump;
+import io.taffrail.broker.transport.stream.AdaptiveReadSize;
+import io.taffrail.broker.transport.stream.ResponseMemoryBudget;
+import io.taffrail.broker.transport.stream.SlotSender;
 import io.taffrail.broker.transport.stream.StreamResponse;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -25,18 +25,18 @@ import java.util.function.BiConsumer;
  * Slot that reads a replica on this broker. All methods but {@link #wake} belong to the stream's
  * thread.
  */
-final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
+final class LocalFetchSlot implements FetchSlot, SlotSource, SlotSender.Slot {
     private final int number;
     private final FetchOpen open;
-    private final FetchParts parts;
+    private final FetchStreamContext parts;
     private final Owner owner;
-    private final FetchTerms terms;
-    private final Credit credit;
-    private final SlotReads reads;
+    private final FetchSlotOptions terms;
+    private final FetchSlotCredit credit;
+    private final FetchReadPlanner reads;
     private final AtomicBoolean woken = new AtomicBoolean();
 
     private ReadableLog log; // null until the leader is found
-    private Subscription subscription = () -> {};
+    private ListenerRegistration subscription = () -> {};
     private boolean searching; // for the start offset
     private boolean started;
     private boolean sentRecords;
@@ -58,16 +58,16 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
      *
      * @throws RefusedException if the client's request is invalid
      */
-    LocalFetchSlot(int number, FetchOpen open, FetchParts parts, Owner owner)
+    LocalFetchSlot(int number, FetchOpen open, FetchStreamContext parts, Owner owner)
             throws RefusedException {
         FetchLimits limits = parts.services().limits();
         this.number = number;
         this.open = open;
         this.parts = parts;
         this.owner = owner;
-        this.terms = FetchTerms.of(open, limits);
-        this.credit = Credit.opened(open.getDemand(), limits.maxCreditBytes());
-        this.reads = new SlotReads(parts, terms, credit);
+        this.terms = FetchSlotOptions.of(open, limits);
+        this.credit = FetchSlotCredit.opened(open.getDemand(), limits.maxCreditBytes());
+        this.reads = new FetchReadPlanner(parts, terms, credit);
     }
 
     @Override
@@ -81,7 +81,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
      * @param ledElsewhere called with the leader and the unused credit if another slot must take
      *     this one's place
      */
-    void open(BiConsumer<PartitionLookup.Elsewhere, Credit> ledElsewhere) {
+    void open(BiConsumer<PartitionLookup.Elsewhere, FetchSlotCredit> ledElsewhere) {
         var _ =
                 environment()
                         .partitions()
@@ -106,7 +106,8 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
     }
 
     private void found(
-            PartitionLookup found, BiConsumer<PartitionLookup.Elsewhere, Credit> ledElsewhere) {
+            PartitionLookup found,
+            BiConsumer<PartitionLookup.Elsewhere, FetchSlotCredit> ledElsewhere) {
         if (ended) {
             return;
         }
@@ -185,7 +186,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
             return true;
         }
         if (isDone()) {
-            end(Failures.OK);
+            end(ReadErrors.OK);
             return false;
         }
         if (nextOffset < log.logStartOffset()) {
@@ -227,12 +228,12 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
             changedMeanwhile = true;
             return false;
         }
-        CompletableFuture<Start> found =
-                Start.find(
+        CompletableFuture<StartPointResult> found =
+                StartPointResult.find(
                         environment(),
                         log,
                         terms.start(),
-                        parts.pump().readers(log.queues(), false, ReadSize.UNLIMITED));
+                        parts.pump().readers(log.queues(), false, AdaptiveReadSize.UNLIMITED));
         if (found.isDone()) {
             return startAt(found.join());
         }
@@ -242,28 +243,28 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
         return false;
     }
 
-    private void searched(Start found) {
+    private void searched(StartPointResult found) {
         searching = false;
         if (!ended && (startAt(found) || changedMeanwhile)) {
             ready();
         }
     }
 
-    private boolean startAt(Start found) {
-        if (found instanceof Start.NotYet) {
+    private boolean startAt(StartPointResult found) {
+        if (found instanceof StartPointResult.NotYet) {
             return false;
         }
-        if (found instanceof Start.Refused refused) {
+        if (found instanceof StartPointResult.Refused refused) {
             return fail(refused.failure());
         }
-        nextOffset = ((Start.At) found).offset();
+        nextOffset = ((StartPointResult.At) found).offset();
         started = true;
         return true; // the first announcement is due
     }
 
     private void announce() {
         announcedPartitions = log.partitionCount();
-        send(state().setOpened(Announcement.of(parts.services(), log, nextOffset)));
+        send(state().setOpened(FetchOpenedTranslator.of(parts.services(), log, nextOffset)));
     }
 
     // Reading
@@ -275,12 +276,13 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
         if (recent.isEmpty() && !parts.pump().mayRead(this, inMemory)) {
             return false;
         }
-        Optional<ByteBudget.Charge> room = parts.pump().reserve(this, reads.wantedBytes());
+        Optional<ResponseMemoryBudget.Charge> room =
+                parts.pump().reserve(this, reads.wantedBytes());
         if (room.isEmpty()) {
             recent.ifPresent(unsent -> unsent.entries().release());
             return false;
         }
-        ByteBudget.Charge charge = room.get();
+        ResponseMemoryBudget.Charge charge = room.get();
         readBeganNanos = nanoTime();
         ReadPlan plan = reads.plan(log, nextOffset, charge.bytes());
 
@@ -303,11 +305,11 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
         return false;
     }
 
-    private final class Finished implements SlotPump.ReadResult {
+    private final class Finished implements SlotSender.ReadResult {
         private final ReadOutcome outcome;
-        private final ByteBudget.Charge charge;
+        private final ResponseMemoryBudget.Charge charge;
 
-        Finished(ReadOutcome outcome, ByteBudget.Charge charge) {
+        Finished(ReadOutcome outcome, ResponseMemoryBudget.Charge charge) {
             this.outcome = outcome;
             this.charge = charge;
         }
@@ -334,7 +336,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
         }
     }
 
-    private boolean take(ReadOutcome outcome, ByteBudget.Charge charge) {
+    private boolean take(ReadOutcome outcome, ResponseMemoryBudget.Charge charge) {
         if (outcome instanceof ReadOutcome.Content content) {
             content.entries().ifPresent(reads::onSent);
             send(content, charge);
@@ -381,7 +383,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
 
     // Sending
 
-    private void send(ReadOutcome.Content content, ByteBudget.Charge charge) {
+    private void send(ReadOutcome.Content content, ResponseMemoryBudget.Charge charge) {
         reads.cancelHolding();
         long fromOffset = nextOffset;
         nextOffset = content.nextOffset();
@@ -446,7 +448,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotPump.Slot {
         return message.setSlot(number)
                 .setHighWatermark(log.endOffset())
                 .setLogStartOffset(log.logStartOffset())
-                .setNext(Places.before(log, nextOffset));
+                .setNext(LogPositionTranslator.before(log, nextOffset));
     }
 
     // The end

@@ -3,15 +3,15 @@ package io.taffrail.broker.records.fetch;
 
 import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.PartitionEnds;
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.records.fetch.ReadableLog.Encoding;
 import io.taffrail.broker.records.fetch.ReadableLog.Search;
-import io.taffrail.broker.replication.api.Partitions;
+import io.taffrail.broker.replication.api.PartitionLocator;
 import io.taffrail.broker.replication.api.ReadableReplica;
-import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.ReplicaTier;
 import io.taffrail.broker.transport.stream.EntrySource;
 import io.taffrail.broker.transport.stream.LogQueues;
-import io.taffrail.broker.transport.stream.RecentBuffer;
+import io.taffrail.broker.transport.stream.TailReadBuffer;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;
@@ -68,7 +68,10 @@ final class LocalLog implements ReadableLog {
     }
 
     static Optional<ReadableLog> ofFollower(
-            Partitions partitions, TopicPartition partition, int leaderEpoch, Isolation isolation) {
+            PartitionLocator partitions,
+            TopicPartition partition,
+            int leaderEpoch,
+            Isolation isolation) {
         return partitions
                 .servingFollower(partition, leaderEpoch)
                 .map(follower ->
@@ -101,7 +104,7 @@ final class LocalLog implements ReadableLog {
     }
 
     @Override
-    public Subscription subscribe(Runnable listener) {
+    public ListenerRegistration subscribe(Runnable listener) {
         return replica.subscribe(listener);
     }
 
@@ -199,32 +202,32 @@ final class LocalLog implements ReadableLog {
     /** Asks the tier for an epoch that is older than all that the local log remembers. */
     private Optional<OffsetAndEpoch> knownEndOf(int epoch) throws NotLoadedException {
         Optional<OffsetAndEpoch> local = replica.endOfEpoch(epoch);
-        Optional<PartitionTier> tier = replica.tier();
+        Optional<ReplicaTier> tier = replica.tier();
         return local.isEmpty() && tier.isPresent() ? tier.get().endOfEpoch(epoch) : local;
     }
 
     @Override
-    public Start startAt(StartPoint.AtOffset at) {
+    public StartPointResult startAt(StartPoint.AtOffset at) {
         if (at.offset() < logStartOffset()) {
-            return new Start.Refused(missing(at.offset()));
+            return new StartPointResult.Refused(missing(at.offset()));
         }
         Optional<LogFailure> truncated;
         try {
             truncated = truncatedBelow(at);
         } catch (NotLoadedException e) { // subscribers are notified when the download has ended
             return replica.tier()
-                    .flatMap(PartitionTier::manifestFailure)
-                    .<Start>map(Start.Refused::new)
-                    .orElseGet(Start.NotYet::new);
+                    .flatMap(ReplicaTier::manifestFailure)
+                    .<StartPointResult>map(StartPointResult.Refused::new)
+                    .orElseGet(StartPointResult.NotYet::new);
         }
         if (truncated.isPresent()) {
             return replica.mayLackEntriesOf(at.leaderEpoch().getAsInt())
-                    ? new Start.NotYet()
-                    : new Start.Refused(truncated.get());
+                    ? new StartPointResult.NotYet()
+                    : new StartPointResult.Refused(truncated.get());
         }
         return at.offset() > withLostEnd(replica.logEndOffset())
-                ? new Start.Refused(missing(at.offset()))
-                : new Start.At(at.offset());
+                ? new StartPointResult.Refused(missing(at.offset()))
+                : new StartPointResult.At(at.offset());
     }
 
     /** Returns an error if the log was truncated below the client's offset (KIP-320). */
@@ -276,7 +279,7 @@ final class LocalLog implements ReadableLog {
     @Override
     public Optional<Recent> readRecent(long fromOffset, int maxBytes, EntrySource source) {
         Visibility visible = visibleNow();
-        try (RecentBuffer memory = new RecentBuffer(source)) {
+        try (TailReadBuffer memory = new TailReadBuffer(source)) {
             return replica.readRecent(fromOffset, visible.endOffset(), maxBytes, memory)
                     .map(recent -> new Recent(memory.take(), visible.aborted()));
         }
@@ -297,7 +300,7 @@ final class LocalLog implements ReadableLog {
             }
             LOG.warn("cannot read {} at offset {}", partition(), plan.fromOffset(), e);
             return new ReadOutcome.Failed(
-                    forClient(Failures.unreadable(partition(), plan.fromOffset(), e)));
+                    forClient(ReadErrors.unreadable(partition(), plan.fromOffset(), e)));
         }
     }
 
@@ -335,7 +338,7 @@ final class LocalLog implements ReadableLog {
     /** Replaces CORRUPT_LOG, which is final for clients, if another replica has the records. */
     private LogFailure forClient(LogFailure failure) {
         return failure.error() == LogError.CORRUPT_LOG && replica.yieldsToSoundReplica()
-                ? Failures.awaitsSoundLeader(failure)
+                ? ReadErrors.awaitsSoundLeader(failure)
                 : ended().orElse(failure);
     }
 
@@ -349,7 +352,7 @@ final class LocalLog implements ReadableLog {
         }
         if (result instanceof LogReadResult.Damaged) {
             return new ReadOutcome.Failed(
-                    forClient(Failures.corrupt(partition(), plan.fromOffset())));
+                    forClient(ReadErrors.corrupt(partition(), plan.fromOffset())));
         }
         LogSlice slice = (LogSlice) result;
         if (slice.bytes() == 0) {
@@ -364,13 +367,13 @@ final class LocalLog implements ReadableLog {
     }
 
     /** Returns the tier if only it has {@code offset}. */
-    private Optional<RemoteReads> remoteAt(long offset) {
+    private Optional<TieredReads> remoteAt(long offset) {
         return remote().filter(
                         any -> logStartOffset() <= offset && offset < replica.localStartOffset());
     }
 
-    private Optional<RemoteReads> remote() {
-        return replica.tier().map(tier -> new RemoteReads(tier, committedOnly));
+    private Optional<TieredReads> remote() {
+        return replica.tier().map(tier -> new TieredReads(tier, committedOnly));
     }
 
     private static boolean isTooLittle(ReadPlan plan, Visibility visible, LogSlice slice) {
@@ -399,7 +402,7 @@ final class LocalLog implements ReadableLog {
         while (true) {
             long localStart = replica.localStartOffset();
             long start = logStartOffset();
-            Optional<RemoteReads> remote = remoteAt(start);
+            Optional<TieredReads> remote = remoteAt(start);
             Optional<TimedOffset> found =
                     remote.isPresent()
                             ? remote.get()
@@ -420,7 +423,7 @@ final class LocalLog implements ReadableLog {
     private Optional<TimedOffset> highestTime(Visibility visible) throws IOException {
         Optional<TimedOffset> local = replica.offsetOfHighestTime(visible);
         long start = logStartOffset();
-        Optional<RemoteReads> remote = remoteAt(start);
+        Optional<TieredReads> remote = remoteAt(start);
         return remote.isEmpty()
                 ? local
                 : remote.get()
@@ -435,7 +438,7 @@ final class LocalLog implements ReadableLog {
         return find(
                 visible -> {
                     long from = Math.max(offset, logStartOffset());
-                    Optional<RemoteReads> remote =
+                    Optional<TieredReads> remote =
                             remoteAt(from).filter(any -> from < visible.endOffset());
                     return remote.isPresent()
                             ? Optional.of(remote.get().estimate(from))
@@ -450,43 +453,46 @@ final class LocalLog implements ReadableLog {
     }
 
     @Override
-    public CompletableFuture<Start> findLastRecords(long count, long endOffset, Executor disk) {
-        return lookUp(() -> lastRecords(count, endOffset), Start.Refused::new, disk);
+    public CompletableFuture<StartPointResult> findLastRecords(
+            long count, long endOffset, Executor disk) {
+        return lookUp(() -> lastRecords(count, endOffset), StartPointResult.Refused::new, disk);
     }
 
     /** Runs a look-up, which waits for the object store without a thread. */
     private <T> CompletableFuture<T> lookUp(
-            RemoteReads.Attempt<T> attempt, Function<LogFailure, T> failed, Executor disk) {
-        return RemoteReads.repeating(replica::tier, attempt, failed, disk);
+            TieredReads.Attempt<T> attempt, Function<LogFailure, T> failed, Executor disk) {
+        return TieredReads.repeating(replica::tier, attempt, failed, disk);
     }
 
-    private Start lastRecords(long count, long endOffset) throws NotLoadedException {
+    private StartPointResult lastRecords(long count, long endOffset) throws NotLoadedException {
         Optional<Visibility> known = visibility();
         if (known.isEmpty()) {
-            return new Start.NotYet();
+            return new StartPointResult.NotYet();
         }
         Visibility visible = known.get();
         long end = Math.min(endOffset, visible.endOffset());
         try {
-            return new Start.At(
+            return new StartPointResult.At(
                     repeating(
                             visible,
                             view -> lastRecordsIn(view).find(logStartOffset(), end, count)));
         } catch (NotLoadedException e) {
             throw e;
         } catch (IOException e) {
-            return new Start.Refused(forClient(Failures.unreadable(partition(), end, e)));
+            return new StartPointResult.Refused(
+                    forClient(ReadErrors.unreadable(partition(), end, e)));
         }
     }
 
-    private LastRecords lastRecordsIn(Visibility visible) {
-        return new LastRecords(partition(), visible.aborted(), from -> entriesFrom(from, visible));
+    private LastRecordsSearch lastRecordsIn(Visibility visible) {
+        return new LastRecordsSearch(
+                partition(), visible.aborted(), from -> entriesFrom(from, visible));
     }
 
     /** Fails at damage only if the next leader can count, so that the last copy stays readable. */
     private Optional<ByteBuffer> entriesFrom(long offset, Visibility visible) throws IOException {
         long localStart = replica.localStartOffset();
-        Optional<RemoteReads> remote = remoteAt(offset);
+        Optional<TieredReads> remote = remoteAt(offset);
         if (remote.isPresent()) {
             Optional<ByteBuffer> entries =
                     remote.get().entriesFrom(offset, localStart, COUNTED_BYTES_AT_ONCE);
@@ -535,7 +541,7 @@ final class LocalLog implements ReadableLog {
             throw e;
         } catch (IOException e) {
             return new Search.Failed(
-                    forClient(Failures.unreadable(partition(), logStartOffset(), e)));
+                    forClient(ReadErrors.unreadable(partition(), logStartOffset(), e)));
         }
     }
 
@@ -549,14 +555,14 @@ final class LocalLog implements ReadableLog {
         long from = Math.max(offset, replica.logStartOffset());
         while (from < visible.endOffset()) {
             long localStart = replica.localStartOffset();
-            Optional<RemoteReads> remote = remoteAt(from);
+            Optional<TieredReads> remote = remoteAt(from);
             if (remote.isPresent()) {
                 Optional<ByteBuffer> entry =
                         remote.get()
                                 .entriesFrom(from, Math.min(localStart, visible.endOffset()), 0);
                 Optional<TimedOffset> found =
                         entry.isPresent()
-                                ? RecordTime.from(this, entry.get(), from, appendTime)
+                                ? RecordTimeLookup.from(this, entry.get(), from, appendTime)
                                 : Optional.empty();
                 if (found.isPresent()) {
                     return found;
@@ -589,7 +595,7 @@ final class LocalLog implements ReadableLog {
                 Optional<TimedOffset> found =
                         visible.aborted().contains(entry, 0)
                                 ? Optional.empty()
-                                : RecordTime.from(this, entry, from, appendTime);
+                                : RecordTimeLookup.from(this, entry, from, appendTime);
                 if (found.isPresent()) {
                     return found;
                 }

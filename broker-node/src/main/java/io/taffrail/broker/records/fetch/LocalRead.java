@@ -4,7 +4,7 @@ package io.taffrail.broker.records.fetch;
 import io.taffrail.api.v1.ConsumedRecord;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.ReadResponse;
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.model.LogFailure;
 import java.time.Duration;
 import java.util.Optional;
@@ -43,7 +43,7 @@ final class LocalRead {
     private final ReadableLog log;
     private final Call call;
     private final ReadResponse.Builder response = ReadResponse.newBuilder();
-    private Subscription subscription = () -> {};
+    private ListenerRegistration subscription = () -> {};
     private Future<?> waiting; // null if the call does not wait
     private Optional<FetchResponse> leaderState = Optional.empty(); // only at a follower
     private boolean mayWait;
@@ -136,20 +136,21 @@ final class LocalRead {
             gather();
         } else {
             whenDone(
-                    Start.find(services.environment(), log, bounds.start(), IN_THIS_TURN),
+                    StartPointResult.find(
+                            services.environment(), log, bounds.start(), IN_THIS_TURN),
                     this::startAt);
         }
     }
 
-    private void startAt(Start found) {
-        if (found instanceof Start.At at) {
+    private void startAt(StartPointResult found) {
+        if (found instanceof StartPointResult.At at) {
             nextOffset = at.offset();
             started = true;
             gather();
-        } else if (found instanceof Start.Refused refused) {
+        } else if (found instanceof StartPointResult.Refused refused) {
             fail(refused.failure());
         } else if (lastLook) {
-            fail(Failures.highWatermarkUnknown(log));
+            fail(ReadErrors.highWatermarkUnknown(log));
         } else {
             awaitChange();
         }
@@ -191,7 +192,7 @@ final class LocalRead {
         if (bounds.start().followsLogStart()
                 && leaderState.isEmpty() // only the leader decides the start (P28)
                 && nextOffset < log.logStartOffset()) {
-            startAt(Start.earliest(log));
+            startAt(StartPointResult.earliest(log));
         } else {
             fail(failure);
         }
@@ -243,7 +244,7 @@ final class LocalRead {
     }
 
     private void answer() {
-        response.setNext(Places.before(log, nextOffset))
+        response.setNext(LogPositionTranslator.before(log, nextOffset))
                 .setHighWatermark(log.endOffset())
                 .setLogStartOffset(log.logStartOffset())
                 .setTopicId(log.partition().topicId().toString());

@@ -6,7 +6,7 @@ import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
 import io.taffrail.broker.records.forward.ForwardedItems;
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import java.time.Duration;
 import java.util.List;
@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 final class OffsetForwarding {
     private static final Duration AT_MOST = Duration.ofSeconds(30);
 
-    private final Forwarding forwarding;
+    private final RequestForwarder forwarding;
     private final ListOffsetsRequest request;
     private final ForwardedItems<OffsetQuery, OffsetResult> queries =
             new ForwardedItems<>(Integer.MAX_VALUE, "the leader did not answer this query");
@@ -30,7 +30,7 @@ final class OffsetForwarding {
      *
      * @param request the client's request, whose other options are forwarded too
      */
-    OffsetForwarding(Forwarding forwarding, ListOffsetsRequest request) {
+    OffsetForwarding(RequestForwarder forwarding, ListOffsetsRequest request) {
         this.forwarding = forwarding;
         this.request = request;
     }

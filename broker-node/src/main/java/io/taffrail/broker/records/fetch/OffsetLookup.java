@@ -27,7 +27,7 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query) {
         check(asked);
         return new OffsetLookup(
                 asked,
-                Queries.of(
+                PartitionQueryTranslator.of(
                         asked.getTopic(),
                         asked.getPartition(),
                         asked.getTopicId(),
@@ -88,26 +88,26 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query) {
         if (asked.hasEndOfEpoch()) {
             return findEndOfEpoch(log);
         }
-        Start found =
+        StartPointResult found =
                 asked.getAnchor() == Anchor.ANCHOR_EARLIEST
-                        ? Start.earliest(log)
-                        : Start.latest(log);
+                        ? StartPointResult.earliest(log)
+                        : StartPointResult.latest(log);
         return answerStart(log, found);
     }
 
-    private OffsetResult answerStart(ReadableLog log, Start found) {
-        if (found instanceof Start.Refused refused) {
+    private OffsetResult answerStart(ReadableLog log, StartPointResult found) {
+        if (found instanceof StartPointResult.Refused refused) {
             return failed(log, refused.failure());
         }
-        return found instanceof Start.At at
-                ? result(log).setPosition(Places.before(log, at.offset())).build()
-                : failed(log, Failures.highWatermarkUnknown(log));
+        return found instanceof StartPointResult.At at
+                ? result(log).setPosition(LogPositionTranslator.before(log, at.offset())).build()
+                : failed(log, ReadErrors.highWatermarkUnknown(log));
     }
 
     private OffsetResult findEndOfEpoch(ReadableLog log) {
         Optional<OffsetAndEpoch> end = log.endOfEpoch(asked.getEndOfEpoch());
         if (end.isEmpty()) {
-            return failed(log, Failures.highWatermarkUnknown(log));
+            return failed(log, ReadErrors.highWatermarkUnknown(log));
         }
         OffsetResult.Builder result = result(log);
         result.getPositionBuilder()
@@ -144,7 +144,7 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query) {
     private OffsetResult answer(ReadableLog log, Search search) {
         if (search instanceof Search.Found found) {
             return result(log)
-                    .setPosition(Places.before(log, found.record().offset()))
+                    .setPosition(LogPositionTranslator.before(log, found.record().offset()))
                     .setTimestampMs(found.record().timestampMs())
                     .build();
         }
@@ -153,7 +153,7 @@ record OffsetLookup(OffsetQuery asked, PartitionQuery query) {
         }
         return search instanceof Search.None
                 ? result(log).build()
-                : failed(log, Failures.highWatermarkUnknown(log));
+                : failed(log, ReadErrors.highWatermarkUnknown(log));
     }
 
     private OffsetResult failed(ReadableLog log, LogFailure why) {

@@ -38,7 +38,7 @@ record ReadBounds(
         long maxWaitMs = requireNotNegative("max_wait_ms", request.getMaxWaitMs());
         return new ReadBounds(
                 request,
-                Queries.of(
+                PartitionQueryTranslator.of(
                         request.getTopic(),
                         request.getPartition(),
                         request.getTopicId(),

@@ -17,13 +17,13 @@ import io.taffrail.broker.records.fetch.ReplicaChooser.OwnFollower;
 import io.taffrail.broker.records.fetch.ReplicaChooser.RackFollower;
 import io.taffrail.broker.records.fetch.ReplicaChooser.Refusal;
 import io.taffrail.broker.records.forward.ForwardOutcome;
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.records.trace.TraceContext;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import io.taffrail.broker.transport.connection.ClientMemory;
-import io.taffrail.broker.transport.stream.ByteBudget;
-import io.taffrail.broker.transport.stream.ReadSize;
+import io.taffrail.broker.transport.stream.AdaptiveReadSize;
+import io.taffrail.broker.transport.stream.ResponseMemoryBudget;
 import io.taffrail.broker.transport.stream.StreamFailure;
 import io.taffrail.broker.transport.stream.StreamThread;
 import io.taffrail.model.HostPort;
@@ -95,7 +95,7 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
     private Duration maxWait = Duration.ZERO;
     private boolean isForLeader;
     private boolean over;
-    private Optional<ByteBudget.Charge> charge = Optional.empty();
+    private Optional<ResponseMemoryBudget.Charge> charge = Optional.empty();
 
     ReadCall(FetchServices services, ReadBounds bounds, Receiver receiver, TraceContext trace) {
         this.services = services;
@@ -107,11 +107,11 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
                         ? EARLIEST
                         : bounds.asked().getStart();
         this.beganNanos = services.environment().clock().nanoTime();
-        ClientMemory.Holding connection = ClientMemory.OF_CALL.get().get();
+        ClientMemory.HeldMemory connection = ClientMemory.OF_CALL.get().get();
         Executor threads = services.environment().readers();
-        this.ofConnection = connection.inTurns(threads, ReadSize.UNLIMITED);
+        this.ofConnection = connection.inTurns(threads, AdaptiveReadSize.UNLIMITED);
         // Forwarding must not wait for the connection's reads of a disk that hangs.
-        this.readers = connection.inTailTurns(threads, ReadSize.UNLIMITED);
+        this.readers = connection.inTailTurns(threads, AdaptiveReadSize.UNLIMITED);
         this.turns = StreamThread.on(task -> readers.execute(task));
     }
 
@@ -164,7 +164,7 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
     private void closed() {
         release();
         atFollower.ifPresent(FollowerRead::close);
-        charge.ifPresent(ByteBudget.Charge::release);
+        charge.ifPresent(ResponseMemoryBudget.Charge::release);
         charge = Optional.empty();
     }
 
@@ -277,7 +277,7 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
     private void onLeaderError(Status why, Elsewhere there) {
         if (bounds.start().followsLogStart()
                 && start.hasPosition()
-                && Failures.startsAbove(why, start.getPosition().getOffset())) {
+                && ReadErrors.startsAbove(why, start.getPosition().getOffset())) {
             start = EARLIEST;
             readAtLeader(there);
         } else {
@@ -321,7 +321,7 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
             Consumer<ReadResponse> onAnswer,
             Consumer<Status> onError) {
         reserve();
-        Forwarding forwarding = services.environment().forwarding();
+        RequestForwarder forwarding = services.environment().forwarding();
         Duration atMost = timeToAnswer.plusMillis(request.getMaxWaitMs());
         CompletableFuture<ForwardOutcome<ReadResponse>> asked =
                 isForLeader

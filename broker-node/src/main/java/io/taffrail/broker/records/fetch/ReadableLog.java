@@ -4,7 +4,7 @@ package io.taffrail.broker.records.fetch;
 import io.netty.buffer.ByteBuf;
 import io.taffrail.api.v1.Isolation;
 import io.taffrail.api.v1.PartitionEnds;
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.transport.stream.EntrySource;
 import io.taffrail.broker.transport.stream.LogQueues;
@@ -68,7 +68,7 @@ interface ReadableLog {
      * and {@link #ended}. One call of {@code listener} may cover several changes, but a call always
      * follows the last one. The listener must not block, and may be called on any thread.
      */
-    Subscription subscribe(Runnable listener);
+    ListenerRegistration subscribe(Runnable listener);
 
     /** Returns the queues for work that may wait for this log's disk. */
     LogQueues queues();
@@ -107,7 +107,7 @@ interface ReadableLog {
     Optional<OffsetAndEpoch> endOfEpoch(int epoch);
 
     /** Decides whether a reader may continue at its position. */
-    Start startAt(StartPoint.AtOffset position);
+    StartPointResult startAt(StartPoint.AtOffset position);
 
     /** Returns the error for a reader whose offset is outside this log. */
     LogFailure missing(long offset);
@@ -167,7 +167,7 @@ interface ReadableLog {
     CompletableFuture<Search> estimateByOffset(long offset, boolean appendTime, Executor disk);
 
     /** Finds the start of the last {@code count} visible records before {@code endOffset}. */
-    CompletableFuture<Start> findLastRecords(long count, long endOffset, Executor disk);
+    CompletableFuture<StartPointResult> findLastRecords(long count, long endOffset, Executor disk);
 
     /** Result of looking for a record. */
     sealed interface Search {

@@ -10,7 +10,7 @@ import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.Opened;
 import io.taffrail.api.v1.StartPosition;
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.records.fetch.NearbyReplicas.Neighbour;
 import io.taffrail.broker.records.fetch.ReplicaChooser.Choice;
 import io.taffrail.broker.records.fetch.ReplicaChooser.Leader;
@@ -52,16 +52,17 @@ final class RoutedFetchSlot implements FetchSlot {
 
     private final int number;
     private final FetchOpen open;
-    private final Credit credit;
+    private final FetchSlotCredit credit;
     private final Elsewhere leader;
     private final ReplicaChooser replicas;
     private final FetchLinks links;
-    private final FetchParts parts;
+    private final FetchStreamContext parts;
     private final Owner owner;
-    private final ReportedState reported = new ReportedState();
-    private Subscription leadership = () -> {};
+    private final ReportedPartitionState reported = new ReportedPartitionState();
+    private ListenerRegistration leadership = () -> {};
     private Route route; // null before the first and between two
-    private Credit sourceCredit; // above the client's while that is in debt from a former source
+    private FetchSlotCredit
+            sourceCredit; // above the client's while that is in debt from a former source
     private Optional<SlotSource> lastOwn = Optional.empty();
     private int returns; // from a follower, each soon after the one before
     private long returnedNanos;
@@ -72,10 +73,10 @@ final class RoutedFetchSlot implements FetchSlot {
     RoutedFetchSlot(
             int number,
             FetchOpen open,
-            Credit credit,
+            FetchSlotCredit credit,
             Elsewhere leader,
             FetchLinks links,
-            FetchParts parts,
+            FetchStreamContext parts,
             Owner owner) {
         this.number = number;
         this.open = open;
@@ -231,7 +232,7 @@ final class RoutedFetchSlot implements FetchSlot {
 
     // Events of the source
 
-    private void pass(StreamResponse response, FetchParts client) {
+    private void pass(StreamResponse response, FetchStreamContext client) {
         FetchResponse header = corrected((FetchResponse) response.header());
         credit.spend(header.getCostBytes(), header.getCostRecords());
         sourceCredit.spend(header.getCostBytes(), header.getCostRecords());
@@ -255,7 +256,7 @@ final class RoutedFetchSlot implements FetchSlot {
             returnToLeader();
         } else if (followsLogStart
                 && route instanceof AtLeader
-                && Failures.startsAbove(last.getClosed(), reported.next().getOffset())) {
+                && ReadErrors.startsAbove(last.getClosed(), reported.next().getOffset())) {
             FetchOpen.Builder request = leaveSource();
             request.getStartBuilder().setAnchor(Anchor.ANCHOR_EARLIEST);
             route = new AtLeader(openAtLeader(request));
@@ -290,7 +291,7 @@ final class RoutedFetchSlot implements FetchSlot {
 
     private void endIfCreditIsSpent() {
         if (creditIsFinal && reported.opened().isPresent() && !credit.isPositive()) {
-            end(Failures.OK);
+            end(ReadErrors.OK);
         }
     }
 

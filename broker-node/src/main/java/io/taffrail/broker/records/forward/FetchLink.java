@@ -9,7 +9,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.netty.buffer.ByteBuf;
-import io.taffrail.api.Parts;
+import io.taffrail.api.MessageParts;
 import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchClose;
 import io.taffrail.api.v1.FetchOpen;
@@ -40,8 +40,9 @@ public final class FetchLink {
     /** Ticks of 500 ms without a message after which a follower counts as unreachable (P29). */
     private static final int MAX_SILENT_TICKS = 3;
 
-    private static final MethodDescriptor<ByteString, List<ReceivedAnswer>> METHOD =
-            LogServiceGrpc.getFetchMethod().toBuilder(Bytes.MARSHALLER, ReceivedAnswer.MARSHALLER)
+    private static final MethodDescriptor<ByteString, List<ForwardedFetchResponse>> METHOD =
+            LogServiceGrpc.getFetchMethod().toBuilder(
+                            RawBytesMarshaller.MARSHALLER, ForwardedFetchResponse.MARSHALLER)
                     .build();
 
     /** Receiver of the leader's responses for one slot. */
@@ -62,12 +63,12 @@ public final class FetchLink {
 
     private record Slot(Elsewhere leader, SlotListener listener) {}
 
-    private final ClientCall<ByteString, List<ReceivedAnswer>> call;
+    private final ClientCall<ByteString, List<ForwardedFetchResponse>> call;
     private final Executor executor;
     private final MergedRequests requests;
     private final LongAdder receivedBytes;
     private final Map<Integer, Slot> slots = new LinkedHashMap<>();
-    private final Queue<ReceivedAnswer> arrived = new ArrayDeque<>();
+    private final Queue<ForwardedFetchResponse> arrived = new ArrayDeque<>();
     private final Set<Integer> holding = new HashSet<>(); // slots that have a response
     private boolean requested;
     private Runnable afterArrived = () -> {};
@@ -90,7 +91,7 @@ public final class FetchLink {
 
     /** Starts the call to the leader. Must be called once, before any other method. */
     void start() {
-        call.start(new Answers(), Parts.allowed());
+        call.start(new Answers(), MessageParts.allowed());
         proceed();
     }
 
@@ -182,7 +183,7 @@ public final class FetchLink {
         }
     }
 
-    private void take(ReceivedAnswer answer) {
+    private void take(ForwardedFetchResponse answer) {
         FetchResponse header = answer.header();
         receivedBytes.add(header.getCostBytes());
         Slot slot = slots.get(header.getSlot());
@@ -191,7 +192,7 @@ public final class FetchLink {
         }
         if (header.hasClosed()) {
             slots.remove(header.getSlot());
-            Status why = LeaderAnswers.closed(header.getClosed(), slot.leader());
+            Status why = LeaderErrorTranslator.closed(header.getClosed(), slot.leader());
             slot.listener().closed(header.toBuilder().setClosed(why).build());
         } else {
             holding.add(header.getSlot());
@@ -212,19 +213,19 @@ public final class FetchLink {
         List<Slot> left = new ArrayList<>(slots.values());
         slots.clear();
         for (Slot slot : left) {
-            Status why = LeaderAnswers.ended(status, trailers, slot.leader());
+            Status why = LeaderErrorTranslator.ended(status, trailers, slot.leader());
             slot.listener().closed(FetchResponse.newBuilder().setClosed(why).build());
         }
     }
 
-    private final class Answers extends ClientCall.Listener<List<ReceivedAnswer>> {
+    private final class Answers extends ClientCall.Listener<List<ForwardedFetchResponse>> {
         @Override
         public void onHeaders(Metadata headers) {
             requests.allowBy(headers);
         }
 
         @Override
-        public void onMessage(List<ReceivedAnswer> answers) {
+        public void onMessage(List<ForwardedFetchResponse> answers) {
             requested = false;
             silentTicks = 0;
             arrived.addAll(answers);

@@ -34,7 +34,8 @@ public final class FetchLinks {
     }
 
     private FetchLink start(HostPort address) {
-        Channel channel = new OwnCalls(ForwardedCalls.marking(peers.channel(address, Use.FORWARD)));
+        Channel channel =
+                new DetachedChannel(ForwardedCalls.marking(peers.channel(address, Use.FORWARD)));
         FetchLink link = new FetchLink(channel, executor, receivedBytes);
         link.start();
         return link;

@@ -60,6 +60,6 @@ final class ForwardedAppend extends ClientCall.Listener<ProduceResponse> {
                 ack.isPresent()
                         ? new ForwardOutcome.Answered<>(ack.get())
                         : new ForwardOutcome.Failed<>(
-                                LeaderAnswers.ended(status, trailers, leader)));
+                                LeaderErrorTranslator.ended(status, trailers, leader)));
     }
 }

@@ -12,9 +12,9 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Items that go to other brokers through {@link Forwarding}. An item gets its result as soon as its
- * own call ends, so a slow leader delays no others. Any thread may add items until {@link #send},
- * which is called once.
+ * Items that go to other brokers through {@link RequestForwarder}. An item gets its result as soon
+ * as its own call ends, so a slow leader delays no others. Any thread may add items until {@link
+ * #send}, which is called once.
  *
  * @param <I> item of a request
  * @param <R> result at the same index of the response

@@ -2,7 +2,7 @@
 package io.taffrail.broker.records.forward;
 
 import com.google.common.collect.Lists;
-import io.taffrail.broker.transport.stream.AllOf;
+import io.taffrail.broker.transport.stream.CombinedFutures;
 import io.taffrail.model.Futures;
 import java.util.ArrayList;
 import java.util.List;
@@ -82,6 +82,7 @@ public final class ItemsByLeader<I> {
     }
 
     private static <R> CompletableFuture<List<R>> merged(List<CompletableFuture<List<R>>> answers) {
-        return AllOf.list(answers).thenApply(all -> all.stream().flatMap(List::stream).toList());
+        return CombinedFutures.list(answers)
+                .thenApply(all -> all.stream().flatMap(List::stream).toList());
     }
 }

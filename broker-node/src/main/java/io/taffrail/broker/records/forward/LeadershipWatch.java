@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.records.forward;
 
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import io.taffrail.broker.state.metadata.ClusterView;
 import io.taffrail.model.Clock;
@@ -70,7 +70,7 @@ final class LeadershipWatch {
      * Calls {@code listener} once when the leadership is over, with the failure for the client. The
      * listener runs on the timer's thread and must not block.
      */
-    Subscription whenOver(Elsewhere leader, Consumer<LogFailure> listener) {
+    ListenerRegistration whenOver(Elsewhere leader, Consumer<LogFailure> listener) {
         Watched watched = new Watched(leader, listener);
         synchronized (this) {
             all.add(watched);

@@ -4,37 +4,37 @@ package io.taffrail.broker.records.forward;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnknownFieldSet;
 import io.grpc.Metadata;
-import io.taffrail.api.Parts;
-import io.taffrail.api.PartsCollector;
+import io.taffrail.api.MessageParts;
+import io.taffrail.api.MessagePartsCollector;
 import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
  * Requests of one link that wait until the stream's thread has done its present work, so that they
- * leave as {@link Parts} of one message. They do not wait if the leader takes no parts. Used only
- * on the given executor.
+ * leave as {@link MessageParts} of one message. They do not wait if the leader takes no parts. Used
+ * only on the given executor.
  */
 final class MergedRequests {
-    private final PartsCollector<ByteString> collector;
+    private final MessagePartsCollector<ByteString> collector;
     private final Executor executor;
     private int allowedBytes;
     private boolean flushQueued;
 
     MergedRequests(Consumer<ByteString> transport, Executor executor) {
-        this.collector = new PartsCollector<>(MergedRequests::merge, transport);
+        this.collector = new MessagePartsCollector<>(MergedRequests::merge, transport);
         this.executor = executor;
     }
 
     private static ByteString merge(List<ByteString> parts) {
         UnknownFieldSet.Field.Builder field = UnknownFieldSet.Field.newBuilder();
         parts.forEach(field::addLengthDelimited);
-        return field.build().toByteString(Parts.FIELD_NUMBER);
+        return field.build().toByteString(MessageParts.FIELD_NUMBER);
     }
 
     /** Called with the leader's response headers. */
     void allowBy(Metadata headers) {
-        allowedBytes = Parts.allowedBy(headers);
+        allowedBytes = MessageParts.allowedBy(headers);
     }
 
     void send(ByteString request) {

@@ -37,7 +37,7 @@ import java.util.concurrent.atomic.LongAdder;
 public final class ProduceLink {
     private static final MethodDescriptor<ByteString, ProduceResponse> METHOD =
             LogServiceGrpc.getProduceMethod().toBuilder(
-                            Bytes.MARSHALLER,
+                            RawBytesMarshaller.MARSHALLER,
                             LogServiceGrpc.getProduceMethod().getResponseMarshaller())
                     .build();
 
@@ -191,7 +191,8 @@ public final class ProduceLink {
             slot.listener().opened(response.getOpened().toBuilder().setForwarded(true).build());
         } else if (response.hasClosed()) {
             slots.remove(response.getSlot());
-            slot.listener().closed(LeaderAnswers.closed(response.getClosed(), slot.leader()));
+            slot.listener()
+                    .closed(LeaderErrorTranslator.closed(response.getClosed(), slot.leader()));
         } else if (response.getAcksCount() == 0) {
             slot.listener().idle();
         }
@@ -203,7 +204,7 @@ public final class ProduceLink {
         slots.clear();
         dropUnsent();
         for (Slot slot : left) {
-            slot.listener().closed(LeaderAnswers.ended(status, trailers, slot.leader()));
+            slot.listener().closed(LeaderErrorTranslator.ended(status, trailers, slot.leader()));
         }
     }
 

@@ -35,7 +35,7 @@ public final class ProduceLinks {
     private ProduceLink start(Elsewhere leader) {
         ProduceLink link =
                 new ProduceLink(
-                        new OwnCalls(peers.channel(leader.leaderAddress(), Use.FORWARD)),
+                        new DetachedChannel(peers.channel(leader.leaderAddress(), Use.FORWARD)),
                         executor,
                         sentBytes);
         link.start();

@@ -11,14 +11,14 @@ import java.util.concurrent.CompletableFuture;
 /** Append call of a client. Answers when the last partition has acknowledged or failed. */
 final class AppendCall {
     private final ClusterView cluster;
-    private final ShareAppends appends;
-    private final AppendTerms terms;
+    private final TopicAppender appends;
+    private final ValidatedAppend terms;
     private final UnaryAnswer<AppendResponse> answer;
 
     AppendCall(
             ClusterView cluster,
-            ShareAppends appends,
-            AppendTerms terms,
+            TopicAppender appends,
+            ValidatedAppend terms,
             UnaryAnswer<AppendResponse> answer) {
         this.cluster = cluster;
         this.appends = appends;
@@ -26,18 +26,18 @@ final class AppendCall {
         this.answer = answer;
     }
 
-    CompletableFuture<Void> run(List<AppendShare> shares) {
+    CompletableFuture<Void> run(List<PartitionAppend> shares) {
         return appends.run(shares).thenAccept(this::conclude);
     }
 
-    private void conclude(List<ShareResult> results) {
-        if (results.stream().allMatch(ShareResult::isFailed)) {
+    private void conclude(List<PartitionAppendResult> results) {
+        if (results.stream().allMatch(PartitionAppendResult::isFailed)) {
             answer.reject(AppendResponses.firstError(results));
             return;
         }
         results.forEach(appends::observe);
         if (!terms.request().getAllowPartial()
-                && results.stream().anyMatch(ShareResult::isFailed)) {
+                && results.stream().anyMatch(PartitionAppendResult::isFailed)) {
             answer.reject(AppendResponses.partialFailure(results));
             return;
         }
@@ -49,7 +49,7 @@ final class AppendCall {
         answer.give(response.build());
     }
 
-    private AppendCursor after(AppendCursor cursor, List<ShareResult> results) {
+    private AppendCursor after(AppendCursor cursor, List<PartitionAppendResult> results) {
         Optional<TopicImage> topic = cluster.image().topic(cursor.topicId());
         return cursor.after(results, topic.map(known -> known.partitions().size()).orElse(0));
     }

@@ -117,11 +117,11 @@ final class AppendCursor {
      *
      * @param partitionCount number of the topic's partitions, as far as this broker knows
      */
-    AppendCursor after(List<ShareResult> results, int partitionCount) {
+    AppendCursor after(List<PartitionAppendResult> results, int partitionCount) {
         EncodedCursor.Builder next = widen(state.toBuilder(), partitionCount);
-        for (ShareResult result : results) {
+        for (PartitionAppendResult result : results) {
             int partition = result.partition();
-            int epoch = ((ShareOutcome.Appended) result.outcome()).leaderEpoch();
+            int epoch = ((PartitionAppendOutcome.Appended) result.outcome()).leaderEpoch();
             widen(next, partition + 1)
                     .setSequences(
                             partition, producer(partition).plus(result.records().size()).sequence())

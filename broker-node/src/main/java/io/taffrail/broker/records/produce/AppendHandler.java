@@ -21,27 +21,27 @@ import java.util.stream.IntStream;
 /** Handler of Append. Checks the request, and chooses the partitions of its records. */
 final class AppendHandler {
     private final ProduceServices services;
-    private final OpenWrites writes;
+    private final OpenWriteCalls writes;
     private final AtomicInteger keylessTurn = new AtomicInteger();
 
-    AppendHandler(ProduceServices services, OpenWrites writes) {
+    AppendHandler(ProduceServices services, OpenWriteCalls writes) {
         this.services = services;
         this.writes = writes;
     }
 
-    UnaryCall<AppendRequest, AppendResponse> start(
-            ServerCall<Inbound<AppendRequest>, AppendResponse> call,
+    UnaryRequestListener<AppendRequest, AppendResponse> start(
+            ServerCall<InboundMessage<AppendRequest>, AppendResponse> call,
             Metadata headers,
-            CallerIds ids) {
+            CallerProducerIds ids) {
         UnaryAnswer<AppendResponse> answer = new UnaryAnswer<>(call, services.observer());
         Deadline deadline = Context.current().getDeadline();
         TraceContext trace = TraceContext.of(headers);
-        return UnaryCall.start(
+        return UnaryRequestListener.start(
                 call,
                 answer,
                 message -> {
                     try {
-                        AppendTerms terms = AppendTerms.of(message.value());
+                        ValidatedAppend terms = ValidatedAppend.of(message.value());
                         answer.afterCheck(
                                 ids.refusal(terms.producerId()),
                                 () -> handle(terms, message.bytes(), answer, deadline, trace));
@@ -52,7 +52,7 @@ final class AppendHandler {
     }
 
     private void handle(
-            AppendTerms terms,
+            ValidatedAppend terms,
             int bytes,
             UnaryAnswer<AppendResponse> answer,
             Deadline deadline,
@@ -60,8 +60,8 @@ final class AppendHandler {
         services.observer().received(bytes);
         boolean large = bytes >= services.limits().largeRequestBytes();
         Executor executor = large ? services.worker() : Runnable::run;
-        ShareAppends appends =
-                new ShareAppends(
+        TopicAppender appends =
+                new TopicAppender(
                         services, writes, terms, answer.cancellation(), deadline, trace, executor);
         AppendCall call = new AppendCall(services.cluster(), appends, terms, answer);
         var _ =
@@ -77,21 +77,22 @@ final class AppendHandler {
      * Assigns the records to partitions. Fails with a {@link RefusedException} if the topic does
      * not exist.
      */
-    private CompletableFuture<List<AppendShare>> shares(
-            AppendTerms terms, UnaryAnswer<?> answer, Executor executor) {
+    private CompletableFuture<List<PartitionAppend>> shares(
+            ValidatedAppend terms, UnaryAnswer<?> answer, Executor executor) {
         AppendRequest request = terms.request();
         List<NewRecord> records = request.getRecordsList();
         if (request.hasPartition()) {
             List<Integer> all = IntStream.range(0, records.size()).boxed().toList();
-            return CompletableFuture.completedFuture(List.of(new AppendShare(terms.query(), all)));
+            return CompletableFuture.completedFuture(
+                    List.of(new PartitionAppend(terms.query(), all)));
         }
         if (terms.cursor().isPresent()) {
             AppendCursor cursor = terms.cursor().get();
             PartitionQuery last = cursor.query(request.getTopic(), cursor.partitionCount() - 1);
-            return TopicLookup.find(services, last, answer.cancellation())
+            return FreshTopicLookup.find(services, last, answer.cancellation())
                     .thenApplyAsync(topic -> RecordRouter.route(topic, records, cursor), executor);
         }
-        return TopicLookup.find(services, request.getTopic(), answer.cancellation())
+        return FreshTopicLookup.find(services, request.getTopic(), answer.cancellation())
                 .thenApplyAsync(
                         topic -> RecordRouter.route(topic, records, keylessTurn.getAndIncrement()),
                         executor);

@@ -5,9 +5,9 @@ import com.google.rpc.Status;
 import io.taffrail.api.v1.AppendResponse;
 import io.taffrail.api.v1.PartitionResult;
 import io.taffrail.api.v1.RecordPlace;
-import io.taffrail.broker.records.produce.ShareOutcome.Appended;
-import io.taffrail.broker.records.produce.ShareOutcome.Failed;
-import io.taffrail.broker.records.produce.ShareOutcome.Run;
+import io.taffrail.broker.records.produce.PartitionAppendOutcome.Appended;
+import io.taffrail.broker.records.produce.PartitionAppendOutcome.Failed;
+import io.taffrail.broker.records.produce.PartitionAppendOutcome.Run;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.Comparator;
@@ -29,17 +29,17 @@ final class AppendResponses {
     private AppendResponses() {}
 
     /** Returns the error of the first record that has one. */
-    static Status firstError(List<ShareResult> results) {
-        ShareResult first =
+    static Status firstError(List<PartitionAppendResult> results) {
+        PartitionAppendResult first =
                 results.stream()
-                        .filter(ShareResult::isFailed)
+                        .filter(PartitionAppendResult::isFailed)
                         .min(Comparator.comparing(result -> result.records().getFirst()))
                         .orElseThrow();
         return ((Failed) first.outcome()).why();
     }
 
     /** Returns that error, with a message that begins with the records that are stored. */
-    static Status partialFailure(List<ShareResult> results) {
+    static Status partialFailure(List<PartitionAppendResult> results) {
         List<Integer> stored =
                 results.stream()
                         .filter(result -> !result.isFailed())
@@ -49,7 +49,7 @@ final class AppendResponses {
         Status error = firstError(results);
         int first =
                 results.stream()
-                        .filter(ShareResult::isFailed)
+                        .filter(PartitionAppendResult::isFailed)
                         .mapToInt(result -> result.records().getFirst())
                         .min()
                         .orElseThrow();
@@ -68,12 +68,12 @@ final class AppendResponses {
     }
 
     /** Returns the response without a cursor. The results are in the order of the partitions. */
-    static AppendResponse.Builder of(AppendTerms terms, List<ShareResult> results) {
+    static AppendResponse.Builder of(ValidatedAppend terms, List<PartitionAppendResult> results) {
         AppendResponse.Builder response =
                 AppendResponse.newBuilder()
                         .setFailedCount(
                                 results.stream()
-                                        .filter(ShareResult::isFailed)
+                                        .filter(PartitionAppendResult::isFailed)
                                         .mapToInt(result -> result.records().size())
                                         .sum());
         return terms.request().getResultsByPartition()
@@ -81,10 +81,10 @@ final class AppendResponses {
                 : response.addAllPlaces(byRecord(results, terms.request().getRecordsCount()));
     }
 
-    private static List<PartitionResult> byPartition(List<ShareResult> results) {
+    private static List<PartitionResult> byPartition(List<PartitionAppendResult> results) {
         List<PartitionResult> partitions = new ArrayList<>();
         long errorBytes = 0;
-        for (ShareResult result : results) {
+        for (PartitionAppendResult result : results) {
             PartitionResult.Builder partition =
                     PartitionResult.newBuilder()
                             .setPartition(result.partition())
@@ -122,23 +122,23 @@ final class AppendResponses {
         return first;
     }
 
-    private static List<RecordPlace> byRecord(List<ShareResult> results, int records) {
+    private static List<RecordPlace> byRecord(List<PartitionAppendResult> results, int records) {
         List<RecordPlace> places =
                 new ArrayList<>(Collections.nCopies(records, RecordPlace.getDefaultInstance()));
-        for (ShareResult result : results) {
+        for (PartitionAppendResult result : results) {
             List<RecordPlace> found = places(result);
             for (int at = 0; at < found.size(); at++) {
                 places.set(result.records().get(at), found.get(at));
             }
         }
-        if (results.stream().anyMatch(ShareResult::isFailed)) {
+        if (results.stream().anyMatch(PartitionAppendResult::isFailed)) {
             shortenErrors(places);
         }
         return places;
     }
 
     /** Returns the offset or the error of each record of a share. */
-    private static List<RecordPlace> places(ShareResult result) {
+    private static List<RecordPlace> places(PartitionAppendResult result) {
         RecordPlace.Builder place = RecordPlace.newBuilder().setPartition(result.partition());
         if (result.outcome() instanceof Failed failed) {
             return Collections.nCopies(

@@ -5,7 +5,7 @@ import com.google.rpc.Status;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.Opened;
 import io.taffrail.api.v1.ProduceAck;
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.records.forward.ProduceLink;
 import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import java.util.ArrayDeque;
@@ -21,16 +21,20 @@ final class ForwardedProduceSlot implements ProduceSlot, ProduceLink.SlotListene
     private final int number;
     private final Elsewhere leader;
     private final ProduceLink link;
-    private final ProduceParts parts;
+    private final ProduceStreamContext parts;
     private final Owner owner;
     private final Deque<WriteRequest.Origin> unanswered = new ArrayDeque<>();
     private int numberThere;
-    private Subscription leadership = () -> {};
+    private ListenerRegistration leadership = () -> {};
     private Optional<Status> ending = Optional.empty();
     private boolean closed;
 
     ForwardedProduceSlot(
-            int number, Elsewhere leader, ProduceLink link, ProduceParts parts, Owner owner) {
+            int number,
+            Elsewhere leader,
+            ProduceLink link,
+            ProduceStreamContext parts,
+            Owner owner) {
         this.number = number;
         this.leader = leader;
         this.link = link;
@@ -39,7 +43,7 @@ final class ForwardedProduceSlot implements ProduceSlot, ProduceLink.SlotListene
     }
 
     /** Opens the slot at the leader. */
-    void open(SlotTerms terms) {
+    void open(ProduceSlotOptions terms) {
         numberThere = link.open(terms.open(), leader, this);
         leadership =
                 parts.services()

@@ -20,7 +20,7 @@ import java.util.Optional;
  * internal server error, although the client made the mistake.
  */
 final class InboundMarshaller<T extends MessageLite>
-        implements MethodDescriptor.Marshaller<Inbound<T>> {
+        implements MethodDescriptor.Marshaller<InboundMessage<T>> {
     private final Parser<T> parser;
 
     InboundMarshaller(Parser<T> parser) {
@@ -28,24 +28,26 @@ final class InboundMarshaller<T extends MessageLite>
     }
 
     @Override
-    public Inbound<T> parse(InputStream stream) {
+    public InboundMessage<T> parse(InputStream stream) {
         return stream instanceof SplitRequestStream split
                 ? parse(split.request().fields(), Optional.of(split.request()), split.loan())
                 : parse(ReceivedMessage.read(stream), Optional.empty(), Loan.NONE);
     }
 
-    private Inbound<T> parse(ReceivedMessage received, Optional<SplitRequest> split, Loan loan) {
+    private InboundMessage<T> parse(
+            ReceivedMessage received, Optional<SplitRequest> split, Loan loan) {
         try {
-            return new Inbound.Message<>(received.parse(parser), received.bytes(), split, loan);
+            return new InboundMessage.Message<>(
+                    received.parse(parser), received.bytes(), split, loan);
         } catch (InvalidProtocolBufferException e) {
             loan.end();
-            return new Inbound.Malformed<>(e.getMessage());
+            return new InboundMessage.Malformed<>(e.getMessage());
         }
     }
 
     /** Throws an exception, because a server does not send requests. */
     @Override
-    public InputStream stream(Inbound<T> value) {
+    public InputStream stream(InboundMessage<T> value) {
         throw new UnsupportedOperationException("requests are only parsed here");
     }
 }

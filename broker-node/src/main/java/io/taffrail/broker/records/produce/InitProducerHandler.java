@@ -14,22 +14,26 @@ import java.util.concurrent.CompletableFuture;
  * soon as it receives a newer one.
  */
 final class InitProducerHandler {
-    private final ProducerIds producerIds;
+    private final ProducerIdAllocator producerIds;
     private final ProduceServices services;
 
-    InitProducerHandler(ProducerIds producerIds, ProduceServices services) {
+    InitProducerHandler(ProducerIdAllocator producerIds, ProduceServices services) {
         this.producerIds = producerIds;
         this.services = services;
     }
 
-    UnaryCall<InitProducerRequest, InitProducerResponse> start(
-            ServerCall<Inbound<InitProducerRequest>, InitProducerResponse> call, CallerIds ids) {
+    UnaryRequestListener<InitProducerRequest, InitProducerResponse> start(
+            ServerCall<InboundMessage<InitProducerRequest>, InitProducerResponse> call,
+            CallerProducerIds ids) {
         UnaryAnswer<InitProducerResponse> answer = new UnaryAnswer<>(call, services.observer());
-        return UnaryCall.start(call, answer, request -> handle(request.value(), ids, answer));
+        return UnaryRequestListener.start(
+                call, answer, request -> handle(request.value(), ids, answer));
     }
 
     private void handle(
-            InitProducerRequest request, CallerIds ids, UnaryAnswer<InitProducerResponse> answer) {
+            InitProducerRequest request,
+            CallerProducerIds ids,
+            UnaryAnswer<InitProducerResponse> answer) {
         try {
             requireValid(request);
         } catch (RefusedException e) {
@@ -65,7 +69,7 @@ final class InitProducerHandler {
             throw RefusedException.invalidArgument("producer_epoch", "must not be negative");
         }
         if (!request.getTopic().isEmpty()) {
-            RequestRules.requireTopicName("topic", request.getTopic());
+            ProduceRequestChecks.requireTopicName("topic", request.getTopic());
         }
     }
 
@@ -93,7 +97,7 @@ final class InitProducerHandler {
         if (topic.isEmpty()) {
             return CompletableFuture.completedFuture(response);
         }
-        return TopicLookup.find(services, topic, answer.cancellation())
+        return FreshTopicLookup.find(services, topic, answer.cancellation())
                 .thenApply(
                         found -> response.setCursor(AppendCursor.first(id, epoch, found).encode()));
     }

@@ -4,7 +4,7 @@ package io.taffrail.broker.records.produce;
 import com.google.rpc.Status;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.Opened;
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.records.trace.TraceContext;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.PartitionLeader;
@@ -38,8 +38,8 @@ final class LeaderProduceSlot implements ProduceSlot {
     private static final int NO_BATCH = -1;
 
     private final int number;
-    private final SlotTerms terms;
-    private final ProduceParts parts;
+    private final ProduceSlotOptions terms;
+    private final ProduceStreamContext parts;
     private final Owner owner;
     private final Queue<WriteRequest> waiting = new ArrayDeque<>();
     private final Queue<Unwritten> unwritten = new ArrayDeque<>();
@@ -65,7 +65,8 @@ final class LeaderProduceSlot implements ProduceSlot {
     /** The slot looks for the partition's leader. */
     private record Opening() implements State {}
 
-    private record Open(PartitionLeader leader, Subscription subscription) implements State {}
+    private record Open(PartitionLeader leader, ListenerRegistration subscription)
+            implements State {}
 
     private record Closed() implements State {}
 
@@ -78,7 +79,8 @@ final class LeaderProduceSlot implements ProduceSlot {
             List<AppendResult> results,
             CompletableFuture<Optional<LogFailure>> acknowledged) {}
 
-    LeaderProduceSlot(int number, SlotTerms terms, ProduceParts parts, Owner owner) {
+    LeaderProduceSlot(
+            int number, ProduceSlotOptions terms, ProduceStreamContext parts, Owner owner) {
         this.number = number;
         this.terms = terms;
         this.parts = parts;

@@ -18,19 +18,19 @@ import java.util.concurrent.CompletableFuture;
  */
 public final class ProduceMethods {
     private final ProduceServices services;
-    private final OpenWrites writes = new OpenWrites();
+    private final OpenWriteCalls writes = new OpenWriteCalls();
     private final AppendHandler append;
     private final InitProducerHandler initProducer;
-    private final AllocatedIds allocated;
+    private final AllocatedProducerIds allocated;
     private final TransactionWrites transactions;
 
     public ProduceMethods(ProduceServices services) {
         this.services = services;
         this.allocated =
-                new AllocatedIds(services.controller(), services.timer(), services.clock());
+                new AllocatedProducerIds(services.controller(), services.timer(), services.clock());
         this.append = new AppendHandler(services, writes);
-        ProducerIds ids =
-                new ProducerIds(
+        ProducerIdAllocator ids =
+                new ProducerIdAllocator(
                         services.controller(),
                         services.limits().producerIdTimeout(),
                         () -> services.cluster().image().tiers().backups().firstProducerId());
@@ -41,7 +41,7 @@ public final class ProduceMethods {
     public ServerMethodDefinition<?, ?> produce() {
         return ServerMethodDefinition.create(
                 reading(LogServiceGrpc.getProduceMethod(), ProduceRequest.parser()),
-                (call, headers) -> ProduceStream.start(call, services, writes, callerIds()));
+                (call, headers) -> ProduceStreamHandler.start(call, services, writes, callerIds()));
     }
 
     public ServerMethodDefinition<?, ?> append() {
@@ -56,13 +56,13 @@ public final class ProduceMethods {
                 (call, headers) -> initProducer.start(call, callerIds()));
     }
 
-    private CallerIds callerIds() {
-        return new CallerIds(CallRights.current(), allocated, services.cluster());
+    private CallerProducerIds callerIds() {
+        return new CallerProducerIds(CallRights.current(), allocated, services.cluster());
     }
 
     /** Returns the appends that need no client's call. */
-    public OwnAppends own() {
-        return new OwnAppends(services, writes);
+    public InternalAppends own() {
+        return new InternalAppends(services, writes);
     }
 
     /** Returns what TransactionService needs of the writes. */
@@ -80,7 +80,7 @@ public final class ProduceMethods {
     }
 
     /** Returns the method with {@link InboundMarshaller} as its parser of requests. */
-    private static <Q extends MessageLite, R> MethodDescriptor<Inbound<Q>, R> reading(
+    private static <Q extends MessageLite, R> MethodDescriptor<InboundMessage<Q>, R> reading(
             MethodDescriptor<Q, R> method, Parser<Q> parser) {
         return method.toBuilder(new InboundMarshaller<>(parser), method.getResponseMarshaller())
                 .build();

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.records.produce;
 
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.records.trace.RequestTraces;
-import io.taffrail.broker.replication.api.Partitions;
-import io.taffrail.broker.state.metadata.ActiveController;
+import io.taffrail.broker.replication.api.PartitionLocator;
 import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.broker.state.metadata.ControllerRequests;
 import io.taffrail.model.Clock;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
@@ -19,10 +19,10 @@ import java.util.concurrent.ScheduledExecutorService;
  */
 public record ProduceServices(
         int brokerId,
-        Partitions partitions,
-        Forwarding forwarding,
+        PartitionLocator partitions,
+        RequestForwarder forwarding,
         ClusterView cluster,
-        ActiveController controller,
+        ControllerRequests controller,
         Executor worker,
         ScheduledExecutorService timer,
         Clock clock,

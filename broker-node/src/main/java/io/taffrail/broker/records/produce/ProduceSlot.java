@@ -17,7 +17,7 @@ interface ProduceSlot {
          * Called instead of {@link #onEnd} if another broker leads the partition. A slot that
          * forwards takes this one's place.
          */
-        void onLedElsewhere(LeaderProduceSlot slot, SlotTerms terms, Elsewhere leader);
+        void onLedElsewhere(LeaderProduceSlot slot, ProduceSlotOptions terms, Elsewhere leader);
     }
 
     int number();

@@ -31,7 +31,7 @@ final class RecordRouter {
      * @param turn number that selects one of the partitions with a leader, for records without a
      *     key
      */
-    static List<AppendShare> route(TopicImage topic, List<NewRecord> records, int turn) {
+    static List<PartitionAppend> route(TopicImage topic, List<NewRecord> records, int turn) {
         return route(
                 topic,
                 records,
@@ -46,7 +46,8 @@ final class RecordRouter {
     }
 
     /** Splits the records by the cursor, so that a retry reaches the same partitions. */
-    static List<AppendShare> route(TopicImage topic, List<NewRecord> records, AppendCursor cursor) {
+    static List<PartitionAppend> route(
+            TopicImage topic, List<NewRecord> records, AppendCursor cursor) {
         return route(
                 topic,
                 records,
@@ -55,7 +56,7 @@ final class RecordRouter {
                 partition -> cursor.query(topic.topic().name(), partition));
     }
 
-    private static List<AppendShare> route(
+    private static List<PartitionAppend> route(
             TopicImage topic,
             List<NewRecord> records,
             int partitionCount,
@@ -71,9 +72,9 @@ final class RecordRouter {
                             : keyless;
             byPartition.computeIfAbsent(partition, none -> new ArrayList<>()).add(at);
         }
-        List<AppendShare> shares = new ArrayList<>();
+        List<PartitionAppend> shares = new ArrayList<>();
         byPartition.forEach((partition, places) ->
-                shares.add(new AppendShare(queries.apply(partition), places)));
+                shares.add(new PartitionAppend(queries.apply(partition), places)));
         return shares;
     }
 

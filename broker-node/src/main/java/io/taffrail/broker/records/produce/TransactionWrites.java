@@ -12,7 +12,7 @@ import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.api.v1.TransactionShare;
 import io.taffrail.broker.records.trace.TraceContext;
 import io.taffrail.broker.replication.api.PartitionQuery;
-import io.taffrail.broker.transport.stream.AllOf;
+import io.taffrail.broker.transport.stream.CombinedFutures;
 import io.taffrail.model.Acks;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.LogFailure;
@@ -39,9 +39,9 @@ import java.util.stream.IntStream;
  */
 public final class TransactionWrites {
     private final ProduceServices services;
-    private final OpenWrites writes;
-    private final ProducerIds ids;
-    private final Supplier<CallerIds> caller;
+    private final OpenWriteCalls writes;
+    private final ProducerIdAllocator ids;
+    private final Supplier<CallerProducerIds> caller;
 
     /**
      * Records that a transaction has in a partition.
@@ -53,13 +53,13 @@ public final class TransactionWrites {
             TopicId topicId, int partition, int recordCount, Optional<ConfirmedShare> confirmed) {}
 
     /** Records of one topic, and their partitions. */
-    private record Routed(TopicId topicId, AppendTerms terms, List<AppendShare> shares) {}
+    private record Routed(TopicId topicId, ValidatedAppend terms, List<PartitionAppend> shares) {}
 
     TransactionWrites(
             ProduceServices services,
-            OpenWrites writes,
-            ProducerIds ids,
-            Supplier<CallerIds> caller) {
+            OpenWriteCalls writes,
+            ProducerIdAllocator ids,
+            Supplier<CallerProducerIds> caller) {
         this.services = services;
         this.writes = writes;
         this.ids = ids;
@@ -68,12 +68,12 @@ public final class TransactionWrites {
 
     /** Refuses a name to which no client may write. */
     public static void checkTopic(String field, String topic) throws RefusedException {
-        RequestRules.requireTopicName(field, topic);
+        ProduceRequestChecks.requireTopicName(field, topic);
     }
 
     /** Returns an id that was never used, and that is bound to the caller. */
     public CompletableFuture<Long> newWriterId(int coordinator) {
-        CallerIds owner = caller.get();
+        CallerProducerIds owner = caller.get();
         return ids.next().thenApply(number -> owner.writerIdFor(coordinator, number));
     }
 
@@ -94,16 +94,18 @@ public final class TransactionWrites {
 
     /** Finds the topics of the shares that a client has written itself. */
     public CompletableFuture<List<Written>> find(List<TransactionShare> shares) {
-        Cancellation cancellation = Cancellation.ofCurrentCall();
-        return AllOf.list(shares.stream().map(share -> find(share, cancellation)).toList());
+        AppendCancellation cancellation = AppendCancellation.ofCurrentCall();
+        return CombinedFutures.list(
+                shares.stream().map(share -> find(share, cancellation)).toList());
     }
 
-    private CompletableFuture<Written> find(TransactionShare share, Cancellation cancellation) {
+    private CompletableFuture<Written> find(
+            TransactionShare share, AppendCancellation cancellation) {
         Optional<TopicId> topicId =
                 share.getTopicId().isEmpty()
                         ? Optional.empty()
                         : Optional.of(TopicId.parse(share.getTopicId()));
-        return TopicLookup.find(
+        return FreshTopicLookup.find(
                         services,
                         new PartitionQuery(
                                 share.getTopic(),
@@ -125,7 +127,7 @@ public final class TransactionWrites {
      */
     public CompletableFuture<List<Written>> append(TransactRequest request, TraceContext trace) {
         services.observer().received(request.getSerializedSize());
-        Cancellation cancellation = Cancellation.ofCurrentCall();
+        AppendCancellation cancellation = AppendCancellation.ofCurrentCall();
         Deadline deadline = Context.current().getDeadline();
         Executor executor = executorFor(request.getSerializedSize());
         Map<String, List<TopicRecords>> byTopic =
@@ -137,15 +139,15 @@ public final class TransactionWrites {
         List<CompletableFuture<Routed>> routed = new ArrayList<>();
         byTopic.forEach((name, entries) ->
                 routed.add(
-                        TopicLookup.find(services, name, cancellation)
+                        FreshTopicLookup.find(services, name, cancellation)
                                 .thenApplyAsync(
                                         topic -> route(request, topic, entries), executor)));
-        return AllOf.list(routed)
+        return CombinedFutures.list(routed)
                 .thenCompose(topics ->
                         append(
                                 topics,
                                 terms ->
-                                        new ShareAppends(
+                                        new TopicAppender(
                                                 services,
                                                 writes,
                                                 terms,
@@ -167,10 +169,10 @@ public final class TransactionWrites {
         Map<Integer, List<Integer>> byPartition = new TreeMap<>();
         for (TopicRecords entry : entries) {
             int first = all.getRecordsCount();
-            List<AppendShare> shares =
+            List<PartitionAppend> shares =
                     entry.hasPartition()
                             ? List.of(
-                                    new AppendShare(
+                                    new PartitionAppend(
                                             query(topic, entry.getPartition()),
                                             IntStream.range(0, entry.getRecordsCount())
                                                     .boxed()
@@ -179,7 +181,7 @@ public final class TransactionWrites {
                                     topic,
                                     entry.getRecordsList(),
                                     (int) writerId + request.getNumber());
-            for (AppendShare share : shares) {
+            for (PartitionAppend share : shares) {
                 List<Integer> places =
                         byPartition.computeIfAbsent(
                                 share.query().partition(), none -> new ArrayList<>());
@@ -189,9 +191,10 @@ public final class TransactionWrites {
         }
         return new Routed(
                 topic.topic().topicId(),
-                new AppendTerms(all.build(), Acks.ALL, Optional.empty()),
+                new ValidatedAppend(all.build(), Acks.ALL, Optional.empty()),
                 byPartition.entrySet().stream()
-                        .map(each -> new AppendShare(query(topic, each.getKey()), each.getValue()))
+                        .map(each ->
+                                new PartitionAppend(query(topic, each.getKey()), each.getValue()))
                         .toList());
     }
 
@@ -204,7 +207,7 @@ public final class TransactionWrites {
     }
 
     private static CompletableFuture<List<Written>> append(
-            List<Routed> topics, Function<AppendTerms, ShareAppends> appends) {
+            List<Routed> topics, Function<ValidatedAppend, TopicAppender> appends) {
         if (topics.stream().mapToInt(topic -> topic.shares.size()).sum()
                 > TransactionLimits.MAX_PARTITIONS) {
             return CompletableFuture.failedFuture(
@@ -212,14 +215,14 @@ public final class TransactionWrites {
                             TransactionLimits.exceeded(
                                     TransactionLimits.MAX_PARTITIONS, "partitions")));
         }
-        return AllOf.list(
+        return CombinedFutures.list(
                         topics.stream()
                                 .map(topic -> append(topic, appends.apply(topic.terms)))
                                 .toList())
                 .thenApply(all -> all.stream().flatMap(List::stream).toList());
     }
 
-    private static CompletableFuture<List<Written>> append(Routed topic, ShareAppends appends) {
+    private static CompletableFuture<List<Written>> append(Routed topic, TopicAppender appends) {
         return appends.run(topic.shares)
                 .thenApply(results -> {
                     results.forEach(appends::observe);
@@ -242,14 +245,15 @@ public final class TransactionWrites {
                 .orElse(why);
     }
 
-    private static Written written(Routed topic, ShareResult result) {
-        if (result.outcome() instanceof ShareOutcome.Failed failed) {
+    private static Written written(Routed topic, PartitionAppendResult result) {
+        if (result.outcome() instanceof PartitionAppendOutcome.Failed failed) {
             throw StatusTranslator.toException(
                     located(failed.why(), topic.terms.request().getTopic(), result.partition()));
         }
-        ShareOutcome.Appended appended = (ShareOutcome.Appended) result.outcome();
+        PartitionAppendOutcome.Appended appended =
+                (PartitionAppendOutcome.Appended) result.outcome();
         int count = result.records().size();
-        ShareOutcome.Run last = appended.runs().get(appended.runs().size() - 1);
+        PartitionAppendOutcome.Run last = appended.runs().get(appended.runs().size() - 1);
         boolean isNew =
                 appended.runs().stream()
                         .allMatch(run -> !run.duplicate() && run.baseOffset().isPresent());

@@ -6,7 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
-import io.taffrail.broker.transport.connection.CallEnd;
+import io.taffrail.broker.transport.connection.CallCloser;
 import io.taffrail.broker.transport.stream.StreamFailure;
 import io.taffrail.model.Futures;
 import io.taffrail.model.LogFailure;
@@ -28,15 +28,15 @@ final class UnaryAnswer<T> {
     private final ServerCall<?, T> call;
     private final ProduceObserver observer;
     private final AtomicBoolean given = new AtomicBoolean();
-    private final Cancellation cancellation;
+    private final AppendCancellation cancellation;
 
     UnaryAnswer(ServerCall<?, T> call, ProduceObserver observer) {
         this.call = call;
         this.observer = observer;
-        this.cancellation = new Cancellation(call::isCancelled);
+        this.cancellation = new AppendCancellation(call::isCancelled);
     }
 
-    Cancellation cancellation() {
+    AppendCancellation cancellation() {
         return cancellation;
     }
 
@@ -90,7 +90,7 @@ final class UnaryAnswer<T> {
 
     private void fail(StatusRuntimeException exception) {
         if (mayBeGiven()) {
-            CallEnd.with(call, exception);
+            CallCloser.with(call, exception);
         }
     }
 

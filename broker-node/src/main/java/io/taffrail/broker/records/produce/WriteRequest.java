@@ -6,7 +6,7 @@ import io.taffrail.api.RecordBatchTranslator;
 import io.taffrail.api.SplitRequest;
 import io.taffrail.api.v1.ProduceRequest;
 import io.taffrail.api.v1.RecordBatch;
-import io.taffrail.broker.transport.connection.ParsedSize;
+import io.taffrail.broker.transport.connection.RequestHeapEstimate;
 import io.taffrail.broker.transport.stream.ReceiveBuffers.Loan;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -25,12 +25,14 @@ import java.util.function.IntUnaryOperator;
  * @param heapBytes approximate memory of the request. With tiny fields, it is far more than its
  *     size
  */
-record WriteRequest(Inbound.Message<ProduceRequest> received, long receivedNanos, long heapBytes) {
-    WriteRequest(Inbound.Message<ProduceRequest> received, long receivedNanos) {
+record WriteRequest(
+        InboundMessage.Message<ProduceRequest> received, long receivedNanos, long heapBytes) {
+    WriteRequest(InboundMessage.Message<ProduceRequest> received, long receivedNanos) {
         this(
                 received,
                 receivedNanos,
-                received.bytes() + ParsedSize.of(received.raw(), ProduceRequest.getDescriptor()));
+                received.bytes()
+                        + RequestHeapEstimate.of(received.raw(), ProduceRequest.getDescriptor()));
     }
 
     /** Returns the parsed fields. Only {@link #batches} is sure to have the records. */
@@ -164,7 +166,7 @@ record WriteRequest(Inbound.Message<ProduceRequest> received, long receivedNanos
      * @param maxBatchBytes limit of the topic
      * @param nowMs timestamp for records without one
      */
-    List<ProducedBatch> batches(SlotTerms terms, int maxBatchBytes, long nowMs)
+    List<ProducedBatch> batches(ProduceSlotOptions terms, int maxBatchBytes, long nowMs)
             throws RefusedException {
         if (message().getRecordsCount() == 0) {
             return clientsBatches();
@@ -181,7 +183,7 @@ record WriteRequest(Inbound.Message<ProduceRequest> received, long receivedNanos
     }
 
     /** Returns the producer that the slot was opened for, and the sequence of the first record. */
-    private ProducerSequence producer(SlotTerms terms) throws RefusedException {
+    private ProducerSequence producer(ProduceSlotOptions terms) throws RefusedException {
         boolean idempotent = terms.open().getProducerId() != 0;
         if (idempotent && !message().hasBaseSequence()) {
             throw RefusedException.invalidArgument(

@@ -2,8 +2,8 @@
 /**
  * Writing to logs: Produce, Append and InitProducer of LogService.
  *
- * <p>A Produce call is a {@code ProduceStream} with a {@code ProduceSlot} for each partition.
- * Append and InitProducer are unary calls. The state of a stream belongs to its {@link
+ * <p>A Produce call is a {@code ProduceStreamHandler} with a {@code ProduceSlot} for each
+ * partition. Append and InitProducer are unary calls. The state of a stream belongs to its {@link
  * io.taffrail.broker.transport.stream.StreamThread}, on which no task blocks. A worker appends
  * large and compressed requests, and passes the result back to the stream's thread.
  */

@@ -18,7 +18,7 @@ import java.util.function.BooleanSupplier;
  */
 public interface PartitionLeader extends ReadableReplica {
     /** Returns the shares that transactions have in this partition. */
-    LeaderShares shares();
+    LeaderTransactionParts shares();
 
     /**
      * Checks batches on the caller's thread, and appends them on another one. Never blocks.
@@ -48,7 +48,7 @@ public interface PartitionLeader extends ReadableReplica {
     CompletableFuture<DeleteOutcome> deleteRecords(OptionalLong beforeOffset);
 
     /** Returns the progress of the followers that have subscribed in this epoch. */
-    List<LeaderState.Standing> followers();
+    List<LeaderState.FollowerPosition> followers();
 
     /** Returns the approximate size in bytes of the log from {@code fromOffset} on. */
     long logBytes(long fromOffset);

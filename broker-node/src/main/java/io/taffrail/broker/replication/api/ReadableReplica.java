@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.api;
 
-import io.taffrail.broker.Subscription;
-import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.ListenerRegistration;
+import io.taffrail.broker.replication.tier.ReplicaTier;
 import io.taffrail.broker.transport.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
 import io.taffrail.logstore.LogReadResult;
@@ -39,7 +39,7 @@ public interface ReadableReplica {
     /** Returns the first offset that can be read, from this replica or from its tier. */
     default long logStartOffset() {
         long localStart = localStartOffset();
-        Optional<PartitionTier> tiered = tier();
+        Optional<ReplicaTier> tiered = tier();
         return tiered.isPresent() ? tiered.get().logStartOffset(localStart) : localStart;
     }
 
@@ -47,7 +47,7 @@ public interface ReadableReplica {
     long localStartOffset();
 
     /** Returns the tier, which has the records below the local start. Empty if there is none. */
-    default Optional<PartitionTier> tier() {
+    default Optional<ReplicaTier> tier() {
         return Optional.empty();
     }
 
@@ -150,5 +150,5 @@ public interface ReadableReplica {
      * call always follows the last one. The listener must not block, and may be called on any
      * thread.
      */
-    Subscription subscribe(Runnable listener);
+    ListenerRegistration subscribe(Runnable listener);
 }

@@ -2,7 +2,7 @@
 package io.taffrail.broker.replication.api;
 
 import io.taffrail.logstore.PartitionLog;
-import io.taffrail.model.tier.Unfilled;
+import io.taffrail.model.tier.PendingRestoreRange;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
@@ -15,6 +15,7 @@ public record ReplicaBackups(CommitHold hold, Filler filler) {
          * Appends what a log lacks, and tries again after failures. Completes when the log is whole
          * and durable, or when it is no longer wanted and no longer changed. Never fails.
          */
-        CompletableFuture<Void> fill(PartitionLog log, Unfilled range, BooleanSupplier isWanted);
+        CompletableFuture<Void> fill(
+                PartitionLog log, PendingRestoreRange range, BooleanSupplier isWanted);
     }
 }

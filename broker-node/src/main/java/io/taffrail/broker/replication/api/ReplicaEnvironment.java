@@ -2,8 +2,8 @@
 package io.taffrail.broker.replication.api;
 
 import io.taffrail.broker.MemoryPlan;
-import io.taffrail.broker.replication.decide.ReplicaRules;
-import io.taffrail.broker.replication.hold.Holds;
+import io.taffrail.broker.replication.decide.ReplicaStateFactory;
+import io.taffrail.broker.replication.hold.RetentionHolds;
 import io.taffrail.model.Clock;
 import io.taffrail.model.cluster.DirectoryId;
 import java.time.Duration;
@@ -23,7 +23,7 @@ public record ReplicaEnvironment(
         int brokerId,
         DirectoryId directoryId,
         LongSupplier brokerEpoch,
-        ReplicaRules rules,
+        ReplicaStateFactory rules,
         Duration lag,
         Clock clock,
         Executor appenders,
@@ -35,4 +35,4 @@ public record ReplicaEnvironment(
         MemoryPlan memory,
         ReplicaTiers tiers,
         ReplicaBackups backups,
-        Holds holds) {}
+        RetentionHolds holds) {}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.api;
 
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
@@ -20,7 +20,7 @@ public final class ReplicaListeners {
 
     private final List<Listener> listeners = new CopyOnWriteArrayList<>();
 
-    public Subscription subscribe(Runnable action) {
+    public ListenerRegistration subscribe(Runnable action) {
         Listener listener = new Listener(action);
         listeners.add(listener);
         return () -> listeners.remove(listener);

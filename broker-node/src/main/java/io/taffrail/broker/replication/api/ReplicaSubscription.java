@@ -45,7 +45,7 @@ public interface ReplicaSubscription {
     OptionalInt epochBefore(long fromOffset);
 
     /** Returns the leader's present marks. */
-    ReplicaMarks marks();
+    LeaderOffsets marks();
 
     /** Returns whether the ISR would still have its minimum size without this leader. */
     boolean outlastsLeader();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.api;
 
-import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.ReplicaTier;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.MetadataImage;
 
@@ -9,5 +9,5 @@ import io.taffrail.model.cluster.MetadataImage;
 @FunctionalInterface
 public interface ReplicaTiers {
     /** Returns the tier for a replica of a topic that is tiered in {@code image}. */
-    PartitionTier open(TopicPartition partition, MetadataImage image);
+    ReplicaTier open(TopicPartition partition, MetadataImage image);
 }

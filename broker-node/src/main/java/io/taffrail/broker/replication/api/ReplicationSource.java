@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.api;
 
-import io.taffrail.broker.Subscription;
-import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.ListenerRegistration;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
 import io.taffrail.broker.transport.stream.LogQueues;
 import io.taffrail.model.TopicPartition;
 
@@ -22,7 +22,7 @@ public interface ReplicationSource {
      * Answers an open request. An accepted one ends the follower's earlier subscription, and sets
      * its acknowledged offset. May read the disk under the lock of the log.
      */
-    OpenOutcome open(FollowerOpen open);
+    FollowerOpenOutcome open(FollowerOpenRequest open);
 
     /**
      * Subscribes to changes of the log end, the high watermark and the log start, and to the end of
@@ -30,5 +30,5 @@ public interface ReplicationSource {
      * but a call always follows the last one. The listener must not block, and may be called on any
      * thread.
      */
-    Subscription subscribeReplication(Runnable listener);
+    ListenerRegistration subscribeReplication(Runnable listener);
 }

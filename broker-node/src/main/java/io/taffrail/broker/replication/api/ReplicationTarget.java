@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.api;
 
-import io.taffrail.broker.Subscription;
-import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.ListenerRegistration;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
 import io.taffrail.logstore.RestartPoint;
 import io.taffrail.model.TopicPartition;
 import java.nio.ByteBuffer;
@@ -40,7 +40,7 @@ public interface ReplicationTarget {
      * can acknowledge all of its log, which takes an fsync under {@code flush=commit}. Fails if the
      * log cannot be written.
      */
-    CompletableFuture<FollowerOpen> open();
+    CompletableFuture<FollowerOpenRequest> open();
 
     /** Next step of the stream for this replica. */
     enum Next {
@@ -96,7 +96,7 @@ public interface ReplicationTarget {
      * Takes over the leader's marks. May block if the leader's log start is above this log's. Calls
      * no listener, so the caller must look at {@link #vouched} and {@link #isInSync} afterwards.
      */
-    void marks(long subscription, ReplicaMarks marks);
+    void marks(long subscription, LeaderOffsets marks);
 
     /**
      * Called when a subscription has ended, so that readers leave (P27). May be called during an
@@ -118,7 +118,7 @@ public interface ReplicationTarget {
      * @param compactedOffset exclusive end of what the replica has compacted
      * @param hasReaders whether consumers read here, who need each high watermark at once (P27)
      */
-    record Vouched(
+    record AcknowledgedState(
             long subscription,
             long offset,
             long logStartOffset,
@@ -126,12 +126,12 @@ public interface ReplicationTarget {
             boolean hasReaders) {}
 
     /** Returns what this replica can acknowledge now. May be called during an append. */
-    Vouched vouched();
+    AcknowledgedState vouched();
 
     /**
      * Subscribes to changes of {@link #vouched} and {@link #isInSync}, and to the end of the epoch.
      * Several changes may cause a single call of {@code listener}, but the last change always
      * causes one. The listener must not block, and may be called on any thread.
      */
-    Subscription subscribe(Runnable listener);
+    ListenerRegistration subscribe(Runnable listener);
 }

@@ -73,7 +73,7 @@ final class FollowerProgress {
      * Returns whether an open request is newer than the last accepted one. Requests may arrive late
      * or twice.
      */
-    boolean isNewer(FollowerOpen open) {
+    boolean isNewer(FollowerOpenRequest open) {
         return open.brokerEpoch() > brokerEpoch
                 || (open.brokerEpoch() == brokerEpoch && open.subscription() > subscription);
     }
@@ -82,7 +82,7 @@ final class FollowerProgress {
      * Records an accepted open request. It <em>sets</em> the acknowledged offset, even to a lower
      * one (P12).
      */
-    void opened(FollowerOpen open, long logEndOffset, long now) {
+    void opened(FollowerOpenRequest open, long logEndOffset, long now) {
         brokerEpoch = open.brokerEpoch();
         subscription = open.subscription();
         acknowledged = OptionalLong.of(open.logEndOffset());

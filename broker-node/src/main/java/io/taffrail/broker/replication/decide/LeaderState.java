@@ -36,7 +36,7 @@ public class LeaderState {
     private final long epochStartOffset;
     private final long lagNanos;
     private final ClusterMembers members;
-    private final Followers followers;
+    private final FollowerTracker followers;
     private final IsrChange change;
     private PartitionEntry partition;
     private long acknowledged; // by the leader itself
@@ -66,7 +66,7 @@ public class LeaderState {
         this.acknowledged = highWatermark;
         this.members = start.members();
         this.lagNanos = start.lag().toNanos();
-        this.followers = new Followers(leaderId, members, start.now());
+        this.followers = new FollowerTracker(leaderId, members, start.now());
         this.change = new IsrChange(members);
         this.contradicted = partition.isContradicted();
         followers.assign(partition, epochStartOffset, start.now());
@@ -144,10 +144,10 @@ public class LeaderState {
      * @param acknowledged exclusive end of what it acknowledged
      * @param behindNanos time since it last had everything that the leader's log held then
      */
-    public record Standing(int brokerId, long acknowledged, long behindNanos) {}
+    public record FollowerPosition(int brokerId, long acknowledged, long behindNanos) {}
 
     /** Returns the progress of the followers that have subscribed in this epoch, by broker. */
-    public final List<Standing> standings(long now) {
+    public final List<FollowerPosition> standings(long now) {
         passRest(now);
         return followers.standings(now);
     }
@@ -220,7 +220,7 @@ public class LeaderState {
      * tombstones. Otherwise the copy would get a deleted record here, and miss its tombstone at the
      * next leader.
      */
-    public boolean isOvertaken(FollowerOpen open, Removals here) {
+    public boolean isOvertaken(FollowerOpenRequest open, LogRemovals here) {
         long end = open.logEndOffset();
         long horizon = open.tombstoneHorizon();
         return end < here.logStartOffset()
@@ -229,7 +229,7 @@ public class LeaderState {
     }
 
     /** Returns whether to accept an open request. Changes nothing. */
-    public Opened mayOpen(FollowerOpen open) {
+    public Opened mayOpen(FollowerOpenRequest open) {
         return followers.mayOpen(open, partition);
     }
 
@@ -237,7 +237,7 @@ public class LeaderState {
      * Begins a subscription, after the logs were found to agree up to the follower's end. Returns
      * whether the high watermark moved.
      */
-    public final boolean onOpened(FollowerOpen open, long logEndOffset, long now) {
+    public final boolean onOpened(FollowerOpenRequest open, long logEndOffset, long now) {
         followers.get(open.brokerId()).opened(open, logEndOffset, now);
         return advance();
     }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.leader;
 
-import io.taffrail.broker.replication.api.ReplicaMarks;
+import io.taffrail.broker.replication.api.LeaderOffsets;
 import io.taffrail.broker.replication.api.ReplicaSubscription;
 import io.taffrail.broker.replication.decide.FollowerAck;
-import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.RecentEntries;
@@ -20,9 +20,9 @@ import java.util.function.IntFunction;
 final class FollowerSubscription implements ReplicaSubscription {
     private final LeaderFollowers leader;
     private final PartitionLog log;
-    private final FollowerOpen open;
+    private final FollowerOpenRequest open;
 
-    FollowerSubscription(LeaderFollowers leader, PartitionLog log, FollowerOpen open) {
+    FollowerSubscription(LeaderFollowers leader, PartitionLog log, FollowerOpenRequest open) {
         this.leader = leader;
         this.log = log;
         this.open = open;
@@ -70,7 +70,7 @@ final class FollowerSubscription implements ReplicaSubscription {
     }
 
     @Override
-    public ReplicaMarks marks() {
+    public LeaderOffsets marks() {
         return leader.marks();
     }
 

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.leader;
 
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.replication.api.ClientTraffic;
-import io.taffrail.broker.replication.api.FailedLog;
-import io.taffrail.broker.replication.api.OpenOutcome;
+import io.taffrail.broker.replication.api.FailedLogErrors;
+import io.taffrail.broker.replication.api.FollowerOpenOutcome;
+import io.taffrail.broker.replication.api.LeaderOffsets;
 import io.taffrail.broker.replication.api.ReplicaListeners;
-import io.taffrail.broker.replication.api.ReplicaMarks;
 import io.taffrail.broker.replication.api.ReplicationSource;
 import io.taffrail.broker.replication.decide.FollowerAck;
-import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
 import io.taffrail.broker.transport.stream.LogQueues;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.LogError;
@@ -40,7 +40,7 @@ final class LeaderFollowers implements ReplicationSource {
     private final ReplicaListeners listeners = new ReplicaListeners();
 
     /** Last result of {@link #marks}, or null. Feeds ask several times for each append. */
-    private volatile ReplicaMarks lastMarks;
+    private volatile LeaderOffsets lastMarks;
 
     /**
      * @param blocking executor for reading the disk
@@ -79,7 +79,7 @@ final class LeaderFollowers implements ReplicationSource {
     }
 
     @Override
-    public Subscription subscribeReplication(Runnable action) {
+    public ListenerRegistration subscribeReplication(Runnable action) {
         return listeners.subscribe(action);
     }
 
@@ -89,10 +89,10 @@ final class LeaderFollowers implements ReplicationSource {
     }
 
     @Override
-    public OpenOutcome open(FollowerOpen open) {
+    public FollowerOpenOutcome open(FollowerOpenRequest open) {
         Optional<LogFailure> ended = epoch.ended();
         if (ended.isPresent()) {
-            return new OpenOutcome.Refused(ended.get());
+            return new FollowerOpenOutcome.Refused(ended.get());
         }
         if (open.leaderEpoch() != epoch.number()) {
             return refused(open, "asks for epoch " + open.leaderEpoch());
@@ -111,32 +111,32 @@ final class LeaderFollowers implements ReplicationSource {
         };
     }
 
-    private OpenOutcome compare(FollowerOpen open) {
+    private FollowerOpenOutcome compare(FollowerOpenRequest open) {
         try {
             boolean overtaken = progress.isOvertaken(open);
-            Optional<OpenOutcome> first = Agreement.of(log, open, overtaken);
-            if (first.isPresent() && first.get() instanceof OpenOutcome.Diverged diverged) {
+            Optional<FollowerOpenOutcome> first = LogDivergenceCheck.of(log, open, overtaken);
+            if (first.isPresent() && first.get() instanceof FollowerOpenOutcome.Diverged diverged) {
                 progress.diverged(open, diverged.endOffset());
             } else if (first.isPresent()
-                    && first.get() instanceof OpenOutcome.Restart restart
+                    && first.get() instanceof FollowerOpenOutcome.Restart restart
                     && !overtaken) {
                 progress.diverged(open, restart.from().offset());
             }
             return first.orElseGet(() -> accept(open));
         } catch (IOException e) {
             LOG.warn("{}: could not compare the log with a follower's", partition(), e);
-            return new OpenOutcome.Refused(FailedLog.of(log, e));
+            return new FollowerOpenOutcome.Refused(FailedLogErrors.of(log, e));
         }
     }
 
-    private OpenOutcome accept(FollowerOpen open) {
+    private FollowerOpenOutcome accept(FollowerOpenRequest open) {
         return progress.opened(open)
-                ? new OpenOutcome.Accepted(new FollowerSubscription(this, log, open))
+                ? new FollowerOpenOutcome.Accepted(new FollowerSubscription(this, log, open))
                 : refused(open, "has sent a newer request");
     }
 
-    private OpenOutcome refused(FollowerOpen open, String why) {
-        return new OpenOutcome.Refused(
+    private FollowerOpenOutcome refused(FollowerOpenRequest open, String why) {
+        return new FollowerOpenOutcome.Refused(
                 LogFailure.of(
                                 LogError.STALE_EPOCH,
                                 partition()
@@ -160,7 +160,7 @@ final class LeaderFollowers implements ReplicationSource {
      * Returns whether this is still the newest open request of the follower, and of its current
      * registration.
      */
-    boolean holds(FollowerOpen open) {
+    boolean holds(FollowerOpenRequest open) {
         return progress.holds(open);
     }
 
@@ -177,19 +177,21 @@ final class LeaderFollowers implements ReplicationSource {
         return traffic;
     }
 
-    ReplicaMarks marks() {
+    LeaderOffsets marks() {
         // First, so that the high watermark covers every marker that this offset depends on.
         long stableOffset = log.visibility(progress.marks().highWatermark()).endOffset();
         OptionalLong highWatermark = progress.marks().reported();
         long logStartOffset = log.logStartOffset();
         long tombstoneHorizon = log.tombstoneHorizon();
-        ReplicaMarks marks = lastMarks;
+        LeaderOffsets marks = lastMarks;
         if (marks == null
                 || marks.stableOffset() != stableOffset
                 || !marks.highWatermark().equals(highWatermark)
                 || marks.logStartOffset() != logStartOffset
                 || marks.tombstoneHorizon() != tombstoneHorizon) {
-            marks = new ReplicaMarks(highWatermark, logStartOffset, tombstoneHorizon, stableOffset);
+            marks =
+                    new LeaderOffsets(
+                            highWatermark, logStartOffset, tombstoneHorizon, stableOffset);
             lastMarks = marks;
         }
         return marks;

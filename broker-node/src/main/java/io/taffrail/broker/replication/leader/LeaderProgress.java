@@ -4,12 +4,12 @@ package io.taffrail.broker.replication.leader;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.decide.ClusterMembers;
 import io.taffrail.broker.replication.decide.FollowerAck;
-import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
 import io.taffrail.broker.replication.decide.IsrProposal;
 import io.taffrail.broker.replication.decide.LeaderState;
 import io.taffrail.broker.replication.decide.LeadershipStart;
+import io.taffrail.broker.replication.decide.LogRemovals;
 import io.taffrail.broker.replication.decide.ProposalAnswer;
-import io.taffrail.broker.replication.decide.Removals;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.Clock;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -187,15 +187,15 @@ final class LeaderProgress {
         return over || state.rest(log.logEndOffset());
     }
 
-    synchronized LeaderState.Opened mayOpen(FollowerOpen open) {
+    synchronized LeaderState.Opened mayOpen(FollowerOpenRequest open) {
         return state.mayOpen(open);
     }
 
     /** Calls {@link LeaderState#isOvertaken}. */
-    synchronized boolean isOvertaken(FollowerOpen open) {
+    synchronized boolean isOvertaken(FollowerOpenRequest open) {
         return state.isOvertaken(
                 open,
-                new Removals(
+                new LogRemovals(
                         log.logStartOffset(), log.tombstoneHorizon(), log.compactedEndOffset()));
     }
 
@@ -203,7 +203,7 @@ final class LeaderProgress {
      * Begins a subscription, after the logs were found to agree. Returns false if the request is no
      * longer valid, for example because the follower has sent a newer one.
      */
-    boolean opened(FollowerOpen open) {
+    boolean opened(FollowerOpenRequest open) {
         boolean[] taken = new boolean[1];
         change(() -> {
             taken[0] = state.mayOpen(open) == LeaderState.Opened.YES;
@@ -214,7 +214,7 @@ final class LeaderProgress {
     }
 
     /** Notes that a follower's log has different or additional entries from {@code offset} on. */
-    synchronized void diverged(FollowerOpen open, long offset) {
+    synchronized void diverged(FollowerOpenRequest open, long offset) {
         state.onDiverged(open.brokerId(), offset);
     }
 
@@ -227,7 +227,7 @@ final class LeaderProgress {
      * Returns whether this is still the newest open request of the follower, and of its current
      * registration.
      */
-    synchronized boolean holds(FollowerOpen open) {
+    synchronized boolean holds(FollowerOpenRequest open) {
         return state.holds(open.brokerId(), open.brokerEpoch(), open.subscription());
     }
 
@@ -256,7 +256,7 @@ final class LeaderProgress {
     }
 
     /** Returns the progress of the followers. */
-    synchronized List<LeaderState.Standing> standings() {
+    synchronized List<LeaderState.FollowerPosition> standings() {
         return state.standings(clock.nanoTime());
     }
 

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.leader;
 
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.ClientTraffic;
-import io.taffrail.broker.replication.api.LeaderShares;
+import io.taffrail.broker.replication.api.LeaderTransactionParts;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.api.PartitionLeader.DeleteOutcome;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
@@ -12,7 +12,7 @@ import io.taffrail.broker.replication.api.ReplicaListeners;
 import io.taffrail.broker.replication.api.ReplicationSource;
 import io.taffrail.broker.replication.decide.ClusterMembers;
 import io.taffrail.broker.replication.decide.LeaderState;
-import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.ReplicaTier;
 import io.taffrail.broker.replication.tier.TieredLeader;
 import io.taffrail.broker.transport.stream.LogQueues;
 import io.taffrail.logstore.LogConfig;
@@ -55,14 +55,14 @@ import java.util.function.Supplier;
  */
 public final class LeaderReplica implements PartitionLeader, TieredLeader {
     private final PartitionLog log;
-    private final Supplier<Optional<PartitionTier>> tier;
+    private final Supplier<Optional<ReplicaTier>> tier;
     private final ClientTraffic traffic = new ClientTraffic();
     private final Clock clock;
     private final LeaderEpoch epoch;
     private final LogQueues queues;
     private final LeaderProgress progress;
     private final PendingAppends appends;
-    private final ReplicaShares shares;
+    private final ReplicaTransactionParts shares;
     private final LogStartMoves logStarts;
     private final LeaderFollowers followers;
     private final ContradictionWatch contradictions;
@@ -79,9 +79,9 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
             PartitionLog log,
             PartitionEntry partition,
             int partitionCount,
-            DoubtfulShares doubtful,
+            InDoubtTransactionParts doubtful,
             ClusterMembers members,
-            Supplier<Optional<PartitionTier>> tier,
+            Supplier<Optional<ReplicaTier>> tier,
             Consumer<LeaderReplica> onBusy) {
         this.onBusy = onBusy;
         this.log = log;
@@ -124,7 +124,7 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
                         environment.memory().maxDecompressedBytes(),
                         queues.writes(),
                         followers::tell);
-        shares = new ReplicaShares(log, epoch.number(), doubtful, appends, this::wake);
+        shares = new ReplicaTransactionParts(log, epoch.number(), doubtful, appends, this::wake);
         appends.onDurable(log.durableEndOffset());
         shares.abortDoubtful();
     }
@@ -155,7 +155,7 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
     }
 
     @Override
-    public Optional<PartitionTier> tier() {
+    public Optional<ReplicaTier> tier() {
         return tier.get();
     }
 
@@ -173,7 +173,7 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
     }
 
     @Override
-    public LeaderShares shares() {
+    public LeaderTransactionParts shares() {
         return shares;
     }
 
@@ -289,7 +289,7 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
     }
 
     @Override
-    public List<LeaderState.Standing> followers() {
+    public List<LeaderState.FollowerPosition> followers() {
         return progress.standings();
     }
 
@@ -304,7 +304,7 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
     }
 
     @Override
-    public Subscription subscribe(Runnable listener) {
+    public ListenerRegistration subscribe(Runnable listener) {
         return readers.subscribe(listener);
     }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.leader;
 
-import io.taffrail.broker.replication.api.FailedLog;
+import io.taffrail.broker.replication.api.FailedLogErrors;
 import io.taffrail.broker.replication.api.PartitionLeader;
 import io.taffrail.broker.replication.api.PartitionLeader.DeleteOutcome;
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
-import io.taffrail.broker.replication.tier.PartitionTier;
+import io.taffrail.broker.replication.tier.ReplicaTier;
 import io.taffrail.broker.transport.stream.DiskQueue;
 import io.taffrail.logstore.LogPin;
 import io.taffrail.logstore.PartitionLog;
@@ -35,7 +35,7 @@ final class LogStartMoves {
     private final PartitionLog log;
     private final LeaderEpoch epoch;
     private final LeaderProgress progress;
-    private final Supplier<Optional<PartitionTier>> tier;
+    private final Supplier<Optional<ReplicaTier>> tier;
     private final LongSupplier logStart;
     private final Runnable onMoved;
     private final DiskQueue deletions = new DiskQueue(1);
@@ -55,7 +55,7 @@ final class LogStartMoves {
             PartitionLog log,
             LeaderEpoch epoch,
             LeaderProgress progress,
-            Supplier<Optional<PartitionTier>> tier,
+            Supplier<Optional<ReplicaTier>> tier,
             LongSupplier logStart,
             Runnable onMoved) {
         this.environment = environment;
@@ -112,7 +112,7 @@ final class LogStartMoves {
 
     /** Completes when the controllers have the log start of a tiered partition. Needs no store. */
     private CompletableFuture<Optional<LogFailure>> inMetadata(long offset) {
-        Optional<PartitionTier> tiered =
+        Optional<ReplicaTier> tiered =
                 tier.get().filter(found -> found.state().logStartOffset() < offset);
         if (tiered.isEmpty()) {
             return CompletableFuture.completedFuture(Optional.empty());
@@ -130,7 +130,7 @@ final class LogStartMoves {
             return new DeleteOutcome.Deleted(logStart.getAsLong());
         } catch (IOException e) {
             LOG.warn("cannot delete the records of {} before {}", log.partition(), before, e);
-            return new DeleteOutcome.Refused(FailedLog.of(log, e));
+            return new DeleteOutcome.Refused(FailedLogErrors.of(log, e));
         }
     }
 

@@ -3,9 +3,9 @@ package io.taffrail.broker.replication.leader;
 
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.CommitHold;
-import io.taffrail.broker.replication.api.FailedLog;
+import io.taffrail.broker.replication.api.FailedLogErrors;
 import io.taffrail.broker.replication.api.PartitionLeader;
-import io.taffrail.broker.replication.hold.Holds;
+import io.taffrail.broker.replication.hold.RetentionHolds;
 import io.taffrail.logstore.AppendResult;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.Acks;
@@ -42,7 +42,7 @@ final class PendingAppends {
     private final PartitionLog log;
     private final LeaderEpoch epoch;
     private final LeaderProgress progress;
-    private final Holds holds;
+    private final RetentionHolds holds;
     private final CommitHold commits;
     private final Clock clock;
     private final int maxDecompressedBytes;
@@ -58,7 +58,7 @@ final class PendingAppends {
             PartitionLog log,
             LeaderEpoch epoch,
             LeaderProgress progress,
-            Holds holds,
+            RetentionHolds holds,
             CommitHold commits,
             Clock clock,
             int maxDecompressedBytes,
@@ -138,7 +138,7 @@ final class PendingAppends {
             results = checked.write();
         } catch (IOException e) {
             LOG.debug("append to {} failed", log.partition(), e);
-            return new AppendTicket.Refused(FailedLog.of(log, e), 0);
+            return new AppendTicket.Refused(FailedLogErrors.of(log, e), 0);
         } finally {
             epoch.fence().exit();
         }

@@ -17,7 +17,10 @@ import io.taffrail.model.cluster.BrokerEntry;
 import java.time.Duration;
 import java.util.Optional;
 
-/** PeerService: tries the way to a broker that asks for it ({@link PeerReach}). Thread-safe. */
+/**
+ * PeerService: tries the way to a broker that asks for it ({@link PeerReachabilityCheck}).
+ * Thread-safe.
+ */
 public final class PeerMethods implements PeerServiceGrpc.AsyncService {
     /** Longer than an attempt to connect, so that its failure is the answer. */
     static final Duration TIMEOUT = Duration.ofSeconds(4);

@@ -50,14 +50,14 @@ public final class CatchUpThrottle {
         }
     }
 
-    Share newShare() {
-        return new Share();
+    StreamAllowance newShare() {
+        return new StreamAllowance();
     }
 
     /**
      * Access of one stream to the bucket. It needs no closing: at most one grant is lost with it.
      */
-    final class Share {
+    final class StreamAllowance {
         private long grantBytes; // 0 without a reservation
         private long dueAtEarnedBytes;
         private int seenLimitChanges;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.stream;
 
-import io.taffrail.broker.transport.stream.SlotPump;
+import io.taffrail.broker.transport.stream.SlotSender;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
@@ -14,11 +14,11 @@ final class FeedCredit {
     private static final int PARTS = 4;
     private static final long MAX_BYTES = 1L << 40;
 
-    private final SlotPump pump;
-    private final Set<SlotPump.Slot> waiting = new LinkedHashSet<>();
+    private final SlotSender pump;
+    private final Set<SlotSender.Slot> waiting = new LinkedHashSet<>();
     private long bytes;
 
-    FeedCredit(SlotPump pump) {
+    FeedCredit(SlotSender pump) {
         this.pump = pump;
     }
 
@@ -38,7 +38,7 @@ final class FeedCredit {
      * @param wantedBytes size that the share has even if many slots wait, within a part of the
      *     credit
      */
-    int takeShare(SlotPump.Slot slot, int queuedSlots, int wantedBytes) {
+    int takeShare(SlotSender.Slot slot, int queuedSlots, int wantedBytes) {
         if (bytes <= 0) {
             waiting.add(slot);
             return 0;
@@ -62,7 +62,7 @@ final class FeedCredit {
         grant((long) share - sentBytes);
     }
 
-    void forget(SlotPump.Slot slot) {
+    void forget(SlotSender.Slot slot) {
         waiting.remove(slot);
     }
 }

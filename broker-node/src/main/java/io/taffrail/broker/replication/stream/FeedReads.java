@@ -2,11 +2,11 @@
 package io.taffrail.broker.replication.stream;
 
 import io.netty.buffer.ByteBuf;
-import io.taffrail.broker.replication.api.FailedLog;
+import io.taffrail.broker.replication.api.FailedLogErrors;
 import io.taffrail.broker.replication.api.ReplicaSubscription;
 import io.taffrail.broker.transport.stream.EntryHeaders;
 import io.taffrail.broker.transport.stream.EntrySource;
-import io.taffrail.broker.transport.stream.RecentBuffer;
+import io.taffrail.broker.transport.stream.TailReadBuffer;
 import io.taffrail.broker.transport.stream.ZeroCopy;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.LogSlice;
@@ -76,7 +76,7 @@ final class FeedReads {
 
     /** Returns a run of entries that are in memory, if there is one. Does not block. */
     Optional<Outcome> recent(ReplicaSubscription subscription, long fromOffset, int maxBytes) {
-        try (RecentBuffer memory = new RecentBuffer(source)) {
+        try (TailReadBuffer memory = new TailReadBuffer(source)) {
             return subscription
                     .readRecent(fromOffset, maxBytes, memory)
                     .map(recent ->
@@ -117,7 +117,10 @@ final class FeedReads {
                     subscription
                             .ended()
                             .orElseGet(() ->
-                                    failed(FailedLog.ofReading(e), fromOffset, e.getMessage())));
+                                    failed(
+                                            FailedLogErrors.ofReading(e),
+                                            fromOffset,
+                                            e.getMessage())));
         } catch (Throwable e) {
             return new Outcome.Broken(e);
         }

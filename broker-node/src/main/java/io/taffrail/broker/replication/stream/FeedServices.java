@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.stream;
 
-import io.taffrail.broker.transport.stream.ByteBudget;
+import io.taffrail.broker.transport.stream.ResponseMemoryBudget;
 import io.taffrail.broker.transport.stream.ZeroCopy;
 
 /**
@@ -10,4 +10,7 @@ import io.taffrail.broker.transport.stream.ZeroCopy;
  * @param held counts the bytes that are not sent yet
  */
 record FeedServices(
-        FeedEnvironment environment, FeedReads reads, ZeroCopy zeroCopy, ByteBudget held) {}
+        FeedEnvironment environment,
+        FeedReads reads,
+        ZeroCopy zeroCopy,
+        ResponseMemoryBudget held) {}

@@ -9,18 +9,18 @@ import io.taffrail.api.internal.v1.ReplicateResponse;
 import io.taffrail.api.internal.v1.SubscriptionAck;
 import io.taffrail.api.internal.v1.SubscriptionClose;
 import io.taffrail.api.internal.v1.SubscriptionOpen;
-import io.taffrail.broker.Subscription;
-import io.taffrail.broker.replication.api.OpenOutcome;
-import io.taffrail.broker.replication.api.ReplicaMarks;
+import io.taffrail.broker.ListenerRegistration;
+import io.taffrail.broker.replication.api.FollowerOpenOutcome;
+import io.taffrail.broker.replication.api.LeaderOffsets;
 import io.taffrail.broker.replication.api.ReplicaSubscription;
 import io.taffrail.broker.replication.api.ReplicationSource;
 import io.taffrail.broker.replication.api.ReplicationSources.Lookup;
-import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
 import io.taffrail.broker.replication.stream.FeedReads.Outcome;
-import io.taffrail.broker.transport.stream.ByteBudget;
+import io.taffrail.broker.transport.stream.AdaptiveReadSize;
 import io.taffrail.broker.transport.stream.LogQueues;
-import io.taffrail.broker.transport.stream.ReadSize;
-import io.taffrail.broker.transport.stream.SlotPump;
+import io.taffrail.broker.transport.stream.ResponseMemoryBudget;
+import io.taffrail.broker.transport.stream.SlotSender;
 import io.taffrail.broker.transport.stream.StreamFailure;
 import io.taffrail.broker.transport.stream.StreamResponse;
 import io.taffrail.model.LogFailure;
@@ -36,7 +36,7 @@ import org.slf4j.LoggerFactory;
  * Subscription of a follower: sends the entries and marks of a partition that the follower lacks.
  * All methods but {@link #wake} belong to the feed's thread.
  */
-final class FeedSlot implements SlotPump.Slot {
+final class FeedSlot implements SlotSender.Slot {
     private static final Logger LOG = LoggerFactory.getLogger(FeedSlot.class);
 
     /**
@@ -46,23 +46,23 @@ final class FeedSlot implements SlotPump.Slot {
 
     private static final int SMALL_RUN_BYTES = 8 << 10;
 
-    private final FeedParts feed;
+    private final ReplicaFeedContext feed;
     private final Consumer<FeedSlot> onBusy;
     private final Consumer<FeedSlot> onEnd;
     private final SubscriptionOpen open;
     private final TopicId topicId;
-    private final FollowerOpen followerOpen;
-    private final ByteBudget.Share held;
+    private final FollowerOpenRequest followerOpen;
+    private final ResponseMemoryBudget.ClientAllowance held;
     private final boolean checksDigests;
     private final Optional<CatchUpOrder.Member> order; // empty for an in-sync follower
-    private final ReadSize size = new ReadSize();
+    private final AdaptiveReadSize size = new AdaptiveReadSize();
     private final AtomicBoolean woken = new AtomicBoolean();
 
     private ReplicaSubscription source; // null until the leader accepted
     private LogQueues queues; // set with the source
     private int leaderEpoch;
-    private Subscription listening = () -> {};
-    private ReplicaMarks sentMarks; // null: none
+    private ListenerRegistration listening = () -> {};
+    private LeaderOffsets sentMarks; // null: none
     private SubscriptionAck lastAck = SubscriptionAck.getDefaultInstance();
     private long nextOffset;
     private boolean atTail;
@@ -80,7 +80,7 @@ final class FeedSlot implements SlotPump.Slot {
     FeedSlot(
             ReplicaStreamOpen follower,
             SubscriptionOpen open,
-            FeedParts feed,
+            ReplicaFeedContext feed,
             Consumer<FeedSlot> onBusy,
             Consumer<FeedSlot> onEnd) {
         this.onBusy = onBusy;
@@ -92,7 +92,7 @@ final class FeedSlot implements SlotPump.Slot {
         this.checksDigests = follower.getChecksDigests();
         this.held = feed.services().held().share();
         this.order =
-                follower.getTrafficClass() == Traffic.CATCH_UP.toProto()
+                follower.getTrafficClass() == ReplicationTrafficClass.CATCH_UP.toProto()
                         ? Optional.of(feed.order().newMember(() -> feed.pump().enqueue(this)))
                         : Optional.empty();
     }
@@ -137,7 +137,7 @@ final class FeedSlot implements SlotPump.Slot {
                 .writes()
                 .execute(() -> {
                     try {
-                        OpenOutcome outcome = leader.open(followerOpen);
+                        FollowerOpenOutcome outcome = leader.open(followerOpen);
                         feed.stream().later(() -> opened(leader, outcome));
                     } catch (Throwable e) {
                         feed.stream().later(() -> fail(e));
@@ -145,16 +145,16 @@ final class FeedSlot implements SlotPump.Slot {
                 });
     }
 
-    private void opened(ReplicationSource leader, OpenOutcome outcome) {
+    private void opened(ReplicationSource leader, FollowerOpenOutcome outcome) {
         if (ended) {
             return;
         }
-        if (outcome instanceof OpenOutcome.Refused refused) {
+        if (outcome instanceof FollowerOpenOutcome.Refused refused) {
             end(refused.why());
             return;
         }
         sendFirst(state().setOpened(SubscriptionTranslator.toProto(outcome)));
-        if (outcome instanceof OpenOutcome.Accepted accepted) {
+        if (outcome instanceof FollowerOpenOutcome.Accepted accepted) {
             source = accepted.subscription();
             queues = leader.queues();
             leaderEpoch = leader.leaderEpoch();
@@ -264,7 +264,7 @@ final class FeedSlot implements SlotPump.Slot {
 
     /** Returns whether the marks have changed in a way that cannot wait for the next tick (P27). */
     private boolean hasUrgentMarks() {
-        ReplicaMarks marks = source.marks();
+        LeaderOffsets marks = source.marks();
         if (marks.equals(sentMarks)) {
             return false;
         }
@@ -322,7 +322,7 @@ final class FeedSlot implements SlotPump.Slot {
                         checksDigests && feed.stream().sendsFiles());
     }
 
-    private final class Finished implements SlotPump.ReadResult {
+    private final class Finished implements SlotSender.ReadResult {
         private final int share;
         private final Outcome outcome;
 
@@ -392,7 +392,7 @@ final class FeedSlot implements SlotPump.Slot {
         run.digest().ifPresent(header::setDigest);
         feed.services().zeroCopy().count(run.entries());
         nextOffset = run.nextOffset();
-        ByteBudget.Charge charge = held.reserve(run.entries().capacity()).orElseThrow();
+        ResponseMemoryBudget.Charge charge = held.reserve(run.entries().capacity()).orElseThrow();
         feed.pump().send(StreamResponse.of(header.build(), run.entries(), charge));
         feed.marks().runSent();
     }

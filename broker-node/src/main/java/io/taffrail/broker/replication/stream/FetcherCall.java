@@ -7,7 +7,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.taffrail.api.Parts;
+import io.taffrail.api.MessageParts;
 import io.taffrail.api.internal.v1.ReplicaMarks;
 import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
 import io.taffrail.api.internal.v1.ReplicateRequest;
@@ -44,12 +44,14 @@ final class FetcherCall extends ClientCall.Listener<ReplicaPush> {
     private FetcherCall(ReplicaFetcher fetcher, ClientCall<ReplicateRequest, ReplicaPush> call) {
         this.fetcher = fetcher;
         this.call = call;
-        CatchUpThrottle.Share throttle = fetcher.environment().throttle().newShare();
-        Traffic traffic = fetcher.traffic();
+        CatchUpThrottle.StreamAllowance throttle = fetcher.environment().throttle().newShare();
+        ReplicationTrafficClass traffic = fetcher.traffic();
         this.credit =
                 new CreditWindow(
                         fetcher.limits().creditBytes(traffic),
-                        traffic == Traffic.CATCH_UP ? throttle::take : wanted -> wanted);
+                        traffic == ReplicationTrafficClass.CATCH_UP
+                                ? throttle::take
+                                : wanted -> wanted);
         this.heardNanos = fetcher.nanoTime();
         this.tickedNanos = heardNanos;
     }
@@ -64,7 +66,7 @@ final class FetcherCall extends ClientCall.Listener<ReplicaPush> {
         ClientCall<ReplicateRequest, ReplicaPush> call =
                 channel.newCall(method, CallOptions.DEFAULT.withExecutor(fetcher.thread()));
         FetcherCall started = new FetcherCall(fetcher, call);
-        call.start(started, Parts.allowed());
+        call.start(started, MessageParts.allowed());
         call.request(PREFETCH);
         call.sendMessage(
                 ReplicateRequest.newBuilder()

@@ -32,8 +32,10 @@ public record FetcherEnvironment(
         Clock clock,
         Random random) {
     /** Returns the thread of a stream. A leader's two streams get different ones. */
-    Executor loopOf(int leaderId, Traffic traffic) {
+    Executor loopOf(int leaderId, ReplicationTrafficClass traffic) {
         return loops.get(
-                Math.floorMod(leaderId + (traffic == Traffic.IN_SYNC ? 0 : 1), loops.size()));
+                Math.floorMod(
+                        leaderId + (traffic == ReplicationTrafficClass.IN_SYNC ? 0 : 1),
+                        loops.size()));
     }
 }

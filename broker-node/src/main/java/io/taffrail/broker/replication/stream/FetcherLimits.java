@@ -35,8 +35,8 @@ public record FetcherLimits(
         require(unreachable.toMillis() >= 1, "unreachable", unreachable);
     }
 
-    long creditBytes(Traffic traffic) {
-        return traffic == Traffic.IN_SYNC ? inSyncCreditBytes : catchUpCreditBytes;
+    long creditBytes(ReplicationTrafficClass traffic) {
+        return traffic == ReplicationTrafficClass.IN_SYNC ? inSyncCreditBytes : catchUpCreditBytes;
     }
 
     private static void require(boolean holds, String what, Object value) {

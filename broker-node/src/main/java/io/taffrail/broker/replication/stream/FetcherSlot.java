@@ -6,11 +6,11 @@ import io.taffrail.api.internal.v1.ReplicateResponse;
 import io.taffrail.api.internal.v1.SubscriptionAck;
 import io.taffrail.api.internal.v1.SubscriptionClose;
 import io.taffrail.api.internal.v1.SubscriptionOpened;
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.replication.api.ReplicationTarget;
+import io.taffrail.broker.replication.api.ReplicationTarget.AcknowledgedState;
 import io.taffrail.broker.replication.api.ReplicationTarget.Next;
-import io.taffrail.broker.replication.api.ReplicationTarget.Vouched;
-import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
 import io.taffrail.model.Backoff;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -84,7 +84,7 @@ final class FetcherSlot {
     private final int number;
     private final ReplicationTarget target;
     private final AtomicBoolean woken = new AtomicBoolean();
-    private Subscription listening = () -> {};
+    private ListenerRegistration listening = () -> {};
     private int pauses; // since the last success
 
     private State state = State.CLOSED;
@@ -94,7 +94,7 @@ final class FetcherSlot {
     private long belongsHereNanos;
     private int opensInARow;
 
-    private Optional<Vouched> acknowledged = Optional.empty();
+    private Optional<AcknowledgedState> acknowledged = Optional.empty();
 
     private boolean working; // a step runs on another thread
     private volatile boolean awaited; // a message waits for that step
@@ -125,10 +125,13 @@ final class FetcherSlot {
      * behind stays on its stream for {@code BEHIND_AT_MOST}.
      */
     boolean belongsElsewhere(long nowNanos) {
-        if (Traffic.of(target) == fetcher.traffic()) {
+        if (ReplicationTrafficClass.of(target) == fetcher.traffic()) {
             belongsHereNanos = nowNanos;
         }
-        Duration patience = fetcher.traffic() == Traffic.IN_SYNC ? BEHIND_AT_MOST : Duration.ZERO;
+        Duration patience =
+                fetcher.traffic() == ReplicationTrafficClass.IN_SYNC
+                        ? BEHIND_AT_MOST
+                        : Duration.ZERO;
         return nowNanos - belongsHereNanos > patience.toNanos() && state != State.PREPARING;
     }
 
@@ -170,7 +173,10 @@ final class FetcherSlot {
 
     /** Returns whether nothing depends on time before the next event, which resumes the ticks. */
     boolean rest() {
-        idle = state == State.FOLLOWING && !working && Traffic.of(target) == fetcher.traffic();
+        idle =
+                state == State.FOLLOWING
+                        && !working
+                        && ReplicationTrafficClass.of(target) == fetcher.traffic();
         return idle;
     }
 
@@ -217,7 +223,7 @@ final class FetcherSlot {
                                 (open, failure) -> fetcher.later(() -> prepared(open, failure)));
     }
 
-    private CompletableFuture<FollowerOpen> opening() {
+    private CompletableFuture<FollowerOpenRequest> opening() {
         try {
             return target.open();
         } catch (Throwable e) {
@@ -226,7 +232,7 @@ final class FetcherSlot {
         }
     }
 
-    private void prepared(FollowerOpen open, Throwable failure) {
+    private void prepared(FollowerOpenRequest open, Throwable failure) {
         state = State.CLOSED;
         if (released) {
             return;
@@ -242,7 +248,7 @@ final class FetcherSlot {
         fetcher.call().ifPresent(call -> ask(call, open));
     }
 
-    private void ask(FetcherCall call, FollowerOpen open) {
+    private void ask(FetcherCall call, FollowerOpenRequest open) {
         state = State.ASKED;
         askedNanos = fetcher.nanoTime();
         subscription = open.subscription();
@@ -544,7 +550,7 @@ final class FetcherSlot {
         if (released || state != State.FOLLOWING) {
             return Optional.empty();
         }
-        Optional<Vouched> now = Optional.of(target.vouched());
+        Optional<AcknowledgedState> now = Optional.of(target.vouched());
         if (now.get().subscription() != subscription) {
             return Optional.empty();
         }

@@ -12,7 +12,7 @@ import java.util.function.Supplier;
  * @param brokerEpoch returns the epoch of the broker's current registration
  */
 public record FollowerIdentity(int brokerId, Supplier<String> clusterId, LongSupplier brokerEpoch) {
-    ReplicaStreamOpen streamTo(int leaderId, Traffic traffic) {
+    ReplicaStreamOpen streamTo(int leaderId, ReplicationTrafficClass traffic) {
         return ReplicaStreamOpen.newBuilder()
                 .setClusterId(clusterId.get())
                 .setBrokerId(brokerId)

@@ -17,7 +17,7 @@ public interface LeaderChannels {
      *
      * @param thread runs the caller's stream
      */
-    Optional<Channel> find(int brokerId, Traffic traffic, Executor thread);
+    Optional<Channel> find(int brokerId, ReplicationTrafficClass traffic, Executor thread);
 
     /** Returns channels to the addresses in the metadata. */
     static LeaderChannels of(ClusterView cluster, PeerChannels peers) {

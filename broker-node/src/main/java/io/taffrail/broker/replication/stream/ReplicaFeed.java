@@ -12,9 +12,9 @@ import io.taffrail.api.internal.v1.SubscriptionAck;
 import io.taffrail.api.internal.v1.SubscriptionClose;
 import io.taffrail.api.internal.v1.SubscriptionOpen;
 import io.taffrail.api.internal.v1.TrafficClass;
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.transport.stream.ServerStream;
-import io.taffrail.broker.transport.stream.SlotPump;
+import io.taffrail.broker.transport.stream.SlotSender;
 import io.taffrail.broker.transport.stream.StreamFailure;
 import io.taffrail.broker.transport.stream.StreamHandler;
 import io.taffrail.broker.transport.stream.StreamResponse;
@@ -50,26 +50,27 @@ final class ReplicaFeed implements StreamHandler<ReplicateRequest> {
 
     private final FeedServices services;
     private final ServerStream<ReplicateRequest, StreamResponse> stream;
-    private final SlotPump pump;
-    private final FeedParts parts;
+    private final SlotSender pump;
+    private final ReplicaFeedContext parts;
     private final Map<Integer, FeedSlot> slots = new LinkedHashMap<>(); // the next in turn first
     private final Set<FeedSlot> busy = new LinkedHashSet<>();
     private ReplicaStreamOpen follower; // null before the first message
-    private Subscription metadata = () -> {};
+    private ListenerRegistration metadata = () -> {};
 
     private ReplicaFeed(
             FeedServices services, ServerStream<ReplicateRequest, StreamResponse> stream) {
         this.services = services;
         this.stream = stream;
-        this.pump = new SlotPump(stream, services.environment().readers(), services.held().share());
+        this.pump =
+                new SlotSender(stream, services.environment().readers(), services.held().share());
         this.parts =
-                new FeedParts(
+                new ReplicaFeedContext(
                         services,
                         stream,
                         pump,
                         new FeedCredit(pump),
                         new CatchUpOrder(),
-                        new FeedMarks(pump),
+                        new FeedOffsetUpdates(pump),
                         ReplicateResponse.newBuilder());
     }
 

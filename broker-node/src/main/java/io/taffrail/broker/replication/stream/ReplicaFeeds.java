@@ -7,9 +7,9 @@ import io.grpc.ServiceDescriptor;
 import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
 import io.taffrail.api.internal.v1.ReplicateRequest;
 import io.taffrail.api.internal.v1.ReplicateResponse;
-import io.taffrail.broker.transport.stream.ByteBudget;
 import io.taffrail.broker.transport.stream.EntrySource;
 import io.taffrail.broker.transport.stream.InjectingAllocator;
+import io.taffrail.broker.transport.stream.ResponseMemoryBudget;
 import io.taffrail.broker.transport.stream.StreamResponse;
 import io.taffrail.broker.transport.stream.StreamResponseMarshaller;
 import io.taffrail.broker.transport.stream.ZeroCopy;
@@ -35,7 +35,7 @@ public final class ReplicaFeeds {
         this.allocator = allocator;
         EntrySource source = allocator.map(EntrySource::direct).orElseGet(EntrySource::heap);
         // Needs no limit, because the followers' credit and gRPC's buffers already limit the bytes.
-        ByteBudget held = new ByteBudget(Long.MAX_VALUE, change -> {});
+        ResponseMemoryBudget held = new ResponseMemoryBudget(Long.MAX_VALUE, change -> {});
         this.services =
                 new FeedServices(environment, new FeedReads(source, zeroCopy), zeroCopy, held);
     }

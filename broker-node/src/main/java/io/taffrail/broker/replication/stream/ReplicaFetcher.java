@@ -34,7 +34,7 @@ final class ReplicaFetcher {
     private final FetcherLimits limits;
     private final ReplicaFetchers owner;
     private final int leaderId;
-    private final Traffic traffic;
+    private final ReplicationTrafficClass traffic;
     private final StreamThread thread;
     private final Map<Integer, FetcherSlot> slots = new LinkedHashMap<>();
     private final Set<FetcherSlot> busy = new LinkedHashSet<>(); // only these get ticks
@@ -55,7 +55,7 @@ final class ReplicaFetcher {
             FetcherLimits limits,
             ReplicaFetchers owner,
             int leaderId,
-            Traffic traffic) {
+            ReplicationTrafficClass traffic) {
         this.environment = environment;
         this.limits = limits;
         this.owner = owner;
@@ -68,7 +68,7 @@ final class ReplicaFetcher {
         return leaderId;
     }
 
-    Traffic traffic() {
+    ReplicationTrafficClass traffic() {
         return traffic;
     }
 

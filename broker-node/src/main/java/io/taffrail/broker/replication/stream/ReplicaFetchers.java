@@ -16,7 +16,7 @@ import java.util.TreeSet;
  * traffic. Thread-safe, and never blocks.
  */
 public final class ReplicaFetchers implements ReplicaStreams, AutoCloseable {
-    private record Key(int leaderId, Traffic traffic) {}
+    private record Key(int leaderId, ReplicationTrafficClass traffic) {}
 
     private final FetcherEnvironment environment;
     private final FetcherLimits limits;
@@ -33,7 +33,7 @@ public final class ReplicaFetchers implements ReplicaStreams, AutoCloseable {
     public synchronized void follow(ReplicationTarget target) {
         if (!closed) {
             fetchers.computeIfAbsent(
-                            new Key(target.leaderId(), Traffic.of(target)),
+                            new Key(target.leaderId(), ReplicationTrafficClass.of(target)),
                             key ->
                                     new ReplicaFetcher(
                                             environment,

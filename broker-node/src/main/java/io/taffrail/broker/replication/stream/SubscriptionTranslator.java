@@ -12,12 +12,12 @@ import io.taffrail.api.internal.v1.SubscriptionAccepted;
 import io.taffrail.api.internal.v1.SubscriptionAck;
 import io.taffrail.api.internal.v1.SubscriptionOpen;
 import io.taffrail.api.internal.v1.SubscriptionOpened;
-import io.taffrail.broker.replication.api.OpenOutcome;
-import io.taffrail.broker.replication.api.ReplicaMarks;
+import io.taffrail.broker.replication.api.FollowerOpenOutcome;
+import io.taffrail.broker.replication.api.LeaderOffsets;
 import io.taffrail.broker.replication.api.ReplicationTarget;
+import io.taffrail.broker.replication.api.ReplicationTarget.AcknowledgedState;
 import io.taffrail.broker.replication.api.ReplicationTarget.Run;
-import io.taffrail.broker.replication.api.ReplicationTarget.Vouched;
-import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
 import io.taffrail.logstore.RestartPoint;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -28,7 +28,7 @@ final class SubscriptionTranslator {
 
     // Messages of followers
 
-    static SubscriptionOpen toProto(int slot, ReplicationTarget target, FollowerOpen open) {
+    static SubscriptionOpen toProto(int slot, ReplicationTarget target, FollowerOpenRequest open) {
         SubscriptionOpen.Builder proto =
                 SubscriptionOpen.newBuilder()
                         .setSlot(slot)
@@ -50,8 +50,8 @@ final class SubscriptionTranslator {
      * @param follower first message of the stream
      * @throws IllegalArgumentException if an id does not have 16 bytes
      */
-    static FollowerOpen toModel(ReplicaStreamOpen follower, SubscriptionOpen open) {
-        return new FollowerOpen(
+    static FollowerOpenRequest toModel(ReplicaStreamOpen follower, SubscriptionOpen open) {
+        return new FollowerOpenRequest(
                 follower.getBrokerId(),
                 follower.getBrokerEpoch(),
                 open.getSubscription(),
@@ -63,7 +63,7 @@ final class SubscriptionTranslator {
                 open.getPlacedIndex());
     }
 
-    static SubscriptionAck toProto(int slot, Vouched vouched, long servedBytes) {
+    static SubscriptionAck toProto(int slot, AcknowledgedState vouched, long servedBytes) {
         return SubscriptionAck.newBuilder()
                 .setSlot(slot)
                 .setSubscription(vouched.subscription())
@@ -78,14 +78,14 @@ final class SubscriptionTranslator {
     // Messages of leaders
 
     /** Returns the answer to a subscription that was not refused. */
-    static SubscriptionOpened toProto(OpenOutcome outcome) {
+    static SubscriptionOpened toProto(FollowerOpenOutcome outcome) {
         SubscriptionOpened.Builder opened = SubscriptionOpened.newBuilder();
-        if (outcome instanceof OpenOutcome.Diverged diverged) {
+        if (outcome instanceof FollowerOpenOutcome.Diverged diverged) {
             Divergence.Builder divergence =
                     Divergence.newBuilder().setEndOffset(diverged.endOffset());
             diverged.leaderEpoch().ifPresent(divergence::setLeaderEpoch);
             opened.setDivergence(divergence);
-        } else if (outcome instanceof OpenOutcome.Restart restart) {
+        } else if (outcome instanceof FollowerOpenOutcome.Restart restart) {
             opened.setRestart(
                     RestartFrom.newBuilder()
                             .setLogStartOffset(restart.from().offset())
@@ -124,7 +124,7 @@ final class SubscriptionTranslator {
     }
 
     static io.taffrail.api.internal.v1.ReplicaMarks toProto(
-            int slot, long subscription, ReplicaMarks marks) {
+            int slot, long subscription, LeaderOffsets marks) {
         io.taffrail.api.internal.v1.ReplicaMarks.Builder proto =
                 io.taffrail.api.internal.v1.ReplicaMarks.newBuilder()
                         .setSlot(slot)
@@ -136,8 +136,8 @@ final class SubscriptionTranslator {
         return proto.build();
     }
 
-    static ReplicaMarks toModel(io.taffrail.api.internal.v1.ReplicaMarks proto) {
-        return new ReplicaMarks(
+    static LeaderOffsets toModel(io.taffrail.api.internal.v1.ReplicaMarks proto) {
+        return new LeaderOffsets(
                 proto.hasHighWatermark()
                         ? OptionalLong.of(proto.getHighWatermark())
                         : OptionalLong.empty(),

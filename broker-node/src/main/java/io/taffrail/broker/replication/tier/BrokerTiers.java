@@ -5,7 +5,7 @@ import io.taffrail.logstore.RestartPoint;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
-import io.taffrail.model.tier.Backups;
+import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.model.tier.TierState;
 import io.taffrail.tier.backup.BackupStore;
 import io.taffrail.tier.bucket.PartitionObjects;
@@ -35,20 +35,20 @@ public final class BrokerTiers implements AutoCloseable {
     private static final long CHECK_NANOS = Duration.ofSeconds(10).toNanos();
 
     private final TierEnvironment environment;
-    private final ClusterStore store;
+    private final VerifiedObjectStore store;
     private final TierCache cache;
-    private final CommitSender commits;
+    private final TierCommitSender commits;
     private final RetiredTiers retired;
     private final TierHealth health;
     private final BackupStore backupStore;
-    private final KeptManifests kept;
+    private final BackupPinnedManifests kept;
     private final AtomicLong counter = new AtomicLong();
     private final Set<TierLeadership> leaders = new LinkedHashSet<>(); // guarded by this
     private List<TierLeadership> listed = List.of(); // guarded by this; null after a change
     private ScheduledFuture<?> ticks; // guarded by this; null while the store is not used
     private boolean closed; // guarded by this
     private volatile Set<Integer> fullBrokers = Set.of();
-    private volatile Backups backups = Backups.EMPTY;
+    private volatile BackupMetadata backups = BackupMetadata.EMPTY;
 
     // Used by the timer's thread only
     private long lookNanos;
@@ -58,16 +58,16 @@ public final class BrokerTiers implements AutoCloseable {
 
     public BrokerTiers(TierEnvironment environment, ObjectStore store) {
         this.environment = environment;
-        this.store = new ClusterStore(store);
+        this.store = new VerifiedObjectStore(store);
         this.backupStore = new BackupStore(this.store, environment.maxIndexBytes());
-        this.kept = new KeptManifests(backupStore);
+        this.kept = new BackupPinnedManifests(backupStore);
         this.cache =
                 new TierCache(
                         environment.cacheBytes(),
                         environment.downloaders(),
                         environment.timer(),
                         environment.clock());
-        this.commits = new CommitSender(environment);
+        this.commits = new TierCommitSender(environment);
 
         this.health = new TierHealth(environment.brokerId(), this::leaders, environment.clock());
         this.retired = new RetiredTiers(environment, this.store, commits, health);
@@ -104,8 +104,8 @@ public final class BrokerTiers implements AutoCloseable {
     }
 
     /** Returns the tier for a replica of a topic that is tiered in {@code image}. */
-    public PartitionTier open(TopicPartition partition, MetadataImage image) {
-        return new PartitionTier(this, partition, image);
+    public ReplicaTier open(TopicPartition partition, MetadataImage image) {
+        return new ReplicaTier(this, partition, image);
     }
 
     private void tick() {
@@ -143,7 +143,7 @@ public final class BrokerTiers implements AutoCloseable {
 
     /** Looks for the store even if nothing needs it, so that operators hear of an outage first. */
     private void checkStore(long now) {
-        Trouble checks = health.checks();
+        FailureStreak checks = health.checks();
         if (!checking && (checks.last().isPresent() ? checks.mayTry() : now - checkNanos >= 0)) {
             checking = true;
             checkNanos = now + CHECK_NANOS;
@@ -198,7 +198,7 @@ public final class BrokerTiers implements AutoCloseable {
         return environment;
     }
 
-    ClusterStore store() {
+    VerifiedObjectStore store() {
         return store;
     }
 
@@ -208,18 +208,18 @@ public final class BrokerTiers implements AutoCloseable {
     }
 
     /** Returns the backups in metadata that is at least as new as that of any replica. */
-    Backups backups() {
+    BackupMetadata backups() {
         return backups;
     }
 
-    KeptManifests keptManifests() {
+    BackupPinnedManifests keptManifests() {
         return kept;
     }
 
     /** Returns the point at which a log continues the uploaded records. Blocks. */
     public RestartPoint restartPoint(TopicPartition partition, TierState state)
             throws StoreException {
-        return LeaderEntry.atUploadedEnd(
+        return TierLeaderPreparation.atUploadedEnd(
                 partition,
                 new PartitionObjects(store, partition.partition()),
                 environment.plan(),
@@ -230,7 +230,7 @@ public final class BrokerTiers implements AutoCloseable {
         return cache;
     }
 
-    CommitSender commits() {
+    TierCommitSender commits() {
         return commits;
     }
 

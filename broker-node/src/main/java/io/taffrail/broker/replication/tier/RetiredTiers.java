@@ -6,7 +6,7 @@ import io.taffrail.api.internal.v1.TierCommand;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.tier.TierId;
-import io.taffrail.model.tier.Tiers;
+import io.taffrail.model.tier.TieredStorageMetadata;
 import io.taffrail.tier.bucket.TakeOverMarker;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
@@ -34,8 +34,8 @@ final class RetiredTiers {
 
     private final TierEnvironment environment;
     private final ObjectStore store;
-    private final CommitSender commands;
-    private final Trouble trouble;
+    private final TierCommitSender commands;
+    private final FailureStreak trouble;
     private final TierHealth health;
 
     private final Map<TierId, Retirement> retirements = new HashMap<>();
@@ -64,7 +64,7 @@ final class RetiredTiers {
     RetiredTiers(
             TierEnvironment environment,
             ObjectStore store,
-            CommitSender commands,
+            TierCommitSender commands,
             TierHealth health) {
         this.environment = environment;
         this.store = store;
@@ -108,7 +108,8 @@ final class RetiredTiers {
                         empty(
                                 each.getKey(),
                                 image,
-                                nowMs - each.getValue() >= Tiers.RETIREMENT.toMillis()));
+                                nowMs - each.getValue()
+                                        >= TieredStorageMetadata.RETIREMENT.toMillis()));
     }
 
     private Retirement prepare(TierId tierId, long retiredMs) {
@@ -155,7 +156,7 @@ final class RetiredTiers {
         // An upload that was in progress usually ends within minutes, so the pauses grow with the
         // age.
         long pauseMs =
-                known.isKept || nowMs - retiredMs >= Tiers.RETIREMENT.toMillis()
+                known.isKept || nowMs - retiredMs >= TieredStorageMetadata.RETIREMENT.toMillis()
                         ? 0
                         : lastMs - retiredMs;
         return nowMs - lastMs >= Math.max(ASK_AGAIN.toMillis(), pauseMs);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.tier;
 
-import io.taffrail.broker.replication.hold.Holds;
-import io.taffrail.broker.state.metadata.ActiveController;
+import io.taffrail.broker.replication.hold.RetentionHolds;
 import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.broker.state.metadata.ControllerRequests;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.model.Clock;
 import io.taffrail.model.config.TopicDefaults;
@@ -28,9 +28,9 @@ import org.slf4j.LoggerFactory;
 public record TierEnvironment(
         int brokerId,
         ClusterView cluster,
-        ActiveController controller,
+        ControllerRequests controller,
         TopicDefaults defaults,
-        TierPlan plan,
+        TieredPartitionDecisions plan,
         Duration retentionInterval,
         Duration sweepInterval,
         long cacheBytes,
@@ -41,7 +41,7 @@ public record TierEnvironment(
         ScheduledExecutorService timer,
         Clock clock,
         RetentionClock retentionClock,
-        Holds holds) {
+        RetentionHolds holds) {
 
     /** Runs a request on {@code threads}, and then one of the callbacks on the timer's thread. */
     public <T> void run(

@@ -38,10 +38,10 @@ public final class TierHealth {
 
     private final int brokerId;
     private final Supplier<List<TierLeadership>> leaders;
-    private final Trouble checks;
-    private final Trouble reads;
-    private final Trouble retirements;
-    private final Map<PartitionTier, Damage> damaged =
+    private final FailureStreak checks;
+    private final FailureStreak reads;
+    private final FailureStreak retirements;
+    private final Map<ReplicaTier, Damage> damaged =
             Collections.synchronizedMap(new LinkedHashMap<>());
     private final LongAdder damageCount = new LongAdder();
     private volatile List<TierId> kept = List.of();
@@ -49,18 +49,18 @@ public final class TierHealth {
     TierHealth(int brokerId, Supplier<List<TierLeadership>> leaders, Clock clock) {
         this.brokerId = brokerId;
         this.leaders = leaders;
-        this.checks = new Trouble(clock);
-        this.reads = new Trouble(clock);
-        this.retirements = new Trouble(clock);
+        this.checks = new FailureStreak(clock);
+        this.reads = new FailureStreak(clock);
+        this.retirements = new FailureStreak(clock);
     }
 
     /** Returns the results of the regular looks for the store's marker. */
-    Trouble checks() {
+    FailureStreak checks() {
         return checks;
     }
 
     /** Returns the results of the deletions of former tiers. */
-    Trouble retirements() {
+    FailureStreak retirements() {
         return retirements;
     }
 
@@ -75,7 +75,7 @@ public final class TierHealth {
 
     /** Forgets the damage that an operator has repaired. Blocks. */
     void lookAtDamageAgain() {
-        Map<PartitionTier, Damage> known;
+        Map<ReplicaTier, Damage> known;
         synchronized (damaged) {
             known = new LinkedHashMap<>(damaged);
         }
@@ -90,12 +90,12 @@ public final class TierHealth {
     }
 
     /** Notes damage that a reader has met. Returns whether it is the partition's first. */
-    boolean onDamage(PartitionTier tier, Damage damage) {
+    boolean onDamage(ReplicaTier tier, Damage damage) {
         damageCount.increment();
         return damaged.put(tier, damage) == null;
     }
 
-    void forget(PartitionTier tier) {
+    void forget(ReplicaTier tier) {
         damaged.remove(tier);
     }
 
@@ -191,7 +191,7 @@ public final class TierHealth {
         return notices;
     }
 
-    private static HealthProblem returned(PartitionTier tier, ObjectKey last) {
+    private static HealthProblem returned(ReplicaTier tier, ObjectKey last) {
         return HealthKind.TIER_OBJECTS_KEPT.problem(
                 "the store keeps deleted records of %s".formatted(tier.partition()),
                 "they were put back, or an upload arrived late. This topic cannot read them: copy the backup to another place, and restore it in a second cluster. To let them go, delete "

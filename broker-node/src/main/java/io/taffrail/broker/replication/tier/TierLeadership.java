@@ -11,8 +11,8 @@ import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.config.TopicDefaults;
+import io.taffrail.model.tier.ManifestPointer;
 import io.taffrail.model.tier.TierState;
-import io.taffrail.model.tier.Uploaded;
 import io.taffrail.tier.write.ObjectUpload;
 import io.taffrail.tier.write.SegmentUpload;
 import java.time.Duration;
@@ -36,15 +36,15 @@ public final class TierLeadership {
     /** Time between two steps of a partition that gets records, or waits for something. */
     private static final long BUSY_NANOS = Duration.ofMillis(250).toNanos();
 
-    private final PartitionTier tier;
+    private final ReplicaTier tier;
     private final TierEnvironment environment;
     private final PartitionLog log;
     private final int leaderEpoch;
-    private final WantedState wanted;
-    private final StoreWork work;
-    private final LeaderEntry entry;
-    private final Cleanup cleanup;
-    private final Uploads uploads;
+    private final TierStateProposal wanted;
+    private final TierTaskRunner work;
+    private final TierLeaderPreparation entry;
+    private final TierCleanup cleanup;
+    private final TierUploader uploads;
     private final AtomicLong requestedLogStart = new AtomicLong();
     private volatile TieredLeader leader; // null until the replica has its role
     private volatile boolean woken = true;
@@ -59,22 +59,22 @@ public final class TierLeadership {
     private long announcedLogStart;
     private Optional<String> lastWarning = Optional.empty();
 
-    TierLeadership(PartitionTier tier, PartitionLog log, int leaderEpoch, Runnable onAdmission) {
+    TierLeadership(ReplicaTier tier, PartitionLog log, int leaderEpoch, Runnable onAdmission) {
         this.tier = tier;
         this.environment = tier.broker().environment();
         this.log = log;
         this.leaderEpoch = leaderEpoch;
         this.wanted =
-                new WantedState(
+                new TierStateProposal(
                         log.partition(), leaderEpoch, tier.broker().commits(), environment.clock());
-        this.work = new StoreWork(tier, leaderEpoch, this::step);
-        this.entry = new LeaderEntry(tier, log, wanted, work, onAdmission);
-        this.cleanup = new Cleanup(tier, work, leaderEpoch);
-        this.uploads = new Uploads(tier, leaderEpoch, work, wanted, cleanup);
+        this.work = new TierTaskRunner(tier, leaderEpoch, this::step);
+        this.entry = new TierLeaderPreparation(tier, log, wanted, work, onAdmission);
+        this.cleanup = new TierCleanup(tier, work, leaderEpoch);
+        this.uploads = new TierUploader(tier, leaderEpoch, work, wanted, cleanup);
     }
 
     /** Returns whether the replica may take its role as leader. */
-    public Admission admission() {
+    public TierLeaderAdmission admission() {
         return entry.admission();
     }
 
@@ -136,14 +136,14 @@ public final class TierLeadership {
         if (ended) {
             return;
         }
-        TierFacts facts = tier.facts();
+        TierMetadata facts = tier.facts();
         wanted.settle(facts.state())
                 .ifPresent(written -> cleanup.onCommitted(written, facts.tier()));
         rests = leader == null ? entry.step(facts) : stepAsLeader(facts);
     }
 
     /** Returns whether nothing is left to do before the next event. */
-    private boolean stepAsLeader(TierFacts facts) {
+    private boolean stepAsLeader(TierMetadata facts) {
         List<SegmentFacts> segments = new LogExport(log).segments();
         Optional<TierManifest> manifest = tier.manifestForLeader(facts);
         Optional<Visibility> visible = leader.visibility();
@@ -199,7 +199,7 @@ public final class TierLeadership {
     }
 
     private void wantStarts(
-            TierFacts facts,
+            TierMetadata facts,
             List<SegmentFacts> segments,
             Optional<TierManifest> manifest,
             Optional<Visibility> visible) {
@@ -235,7 +235,8 @@ public final class TierLeadership {
                         ? state.uploadedEndOffset()
                         : Math.max(
                                 localStart,
-                                TierPlan.localStart(local, segments, state, nowFor(local))));
+                                TieredPartitionDecisions.localStart(
+                                        local, segments, state, nowFor(local))));
     }
 
     /**
@@ -282,7 +283,7 @@ public final class TierLeadership {
     /**
      * Returns whether this log has records from before a recovery, which the store may lack (S16).
      */
-    private boolean mayHaveOnlyCopy(TierFacts facts, Optional<TierManifest> manifest) {
+    private boolean mayHaveOnlyCopy(TierMetadata facts, Optional<TierManifest> manifest) {
         return !facts.tier().former().isEmpty()
                 && !cleanup.hasFoundAll()
                 && manifest.map(found -> log.logStartOffset() < found.getInheritedEndOffset())
@@ -312,20 +313,21 @@ public final class TierLeadership {
         return Optional.of(environment.plan().upload(state, end.getAsLong(), stable, committed));
     }
 
-    private boolean isUrgent(TierFacts facts, List<SegmentFacts> segments) {
+    private boolean isUrgent(TierMetadata facts, List<SegmentFacts> segments) {
         return prefersStore(facts.entry())
-                || TierPlan.isBehind(segments, facts.state(), lagOf(segments, facts.state()));
+                || TieredPartitionDecisions.isBehind(
+                        segments, facts.state(), lagOf(segments, facts.state()));
     }
 
     private Duration lagOf(List<SegmentFacts> segments, TierState state) {
         return isRehearsal()
                 ? Duration.ZERO
-                : TierPlan.uploadLag(
+                : TieredPartitionDecisions.uploadLag(
                         segments, state, log.config().segmentAge(), environment.clock().wallMs());
     }
 
     /** Warns once for each topic and value, because the setting may come from any client. */
-    private void warnOfLateUploads(TierFacts facts) {
+    private void warnOfLateUploads(TierMetadata facts) {
         if (log.partition().partition() != 0) {
             return;
         }
@@ -343,7 +345,7 @@ public final class TierLeadership {
     Duration pendingAge() {
         return isRehearsal()
                 ? Duration.ZERO
-                : TierPlan.pendingAge(
+                : TieredPartitionDecisions.pendingAge(
                         new LogExport(log).segments(),
                         tier.facts().state(),
                         environment.clock().wallMs());
@@ -359,7 +361,7 @@ public final class TierLeadership {
                 end,
                 state.uploaded()
                         .filter(any -> state.hasRemoteRecords())
-                        .map(Uploaded::bytes)
+                        .map(ManifestPointer::bytes)
                         .orElse(0L),
                 log.sizeBytesFrom(end),
                 lagOf(new LogExport(log).segments(), state));
@@ -377,7 +379,7 @@ public final class TierLeadership {
                                         .orElse(""));
     }
 
-    PartitionTier tier() {
+    ReplicaTier tier() {
         return tier;
     }
 
@@ -390,7 +392,7 @@ public final class TierLeadership {
         return uploads.failure().or(tier::lastingManifestFailure);
     }
 
-    Cleanup cleanup() {
+    TierCleanup cleanup() {
         return cleanup;
     }
 }

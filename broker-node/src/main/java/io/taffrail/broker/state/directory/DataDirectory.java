@@ -6,7 +6,7 @@ import static io.taffrail.model.Invariants.check;
 import io.taffrail.logstore.files.DamagedFileException;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.logstore.files.SpareFile;
-import io.taffrail.logstore.recovery.CleanMark;
+import io.taffrail.logstore.recovery.CleanShutdownMarker;
 import io.taffrail.model.Clock;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.MetadataVersion;
@@ -36,7 +36,7 @@ public final class DataDirectory implements AutoCloseable {
     private final FileSystem files;
     private final Path path;
     private final Closeable lock;
-    private final Optional<CleanMark> cleanMark;
+    private final Optional<CleanShutdownMarker> cleanMark;
     private final Optional<String> runningBootId;
     private final Optional<String> diskAttachment;
     private final boolean sameBoot;
@@ -47,7 +47,12 @@ public final class DataDirectory implements AutoCloseable {
     private volatile BrokerState state;
 
     private DataDirectory(
-            FileSystem files, Path path, int nodeId, Machine machine, Clock clock, Closeable lock)
+            FileSystem files,
+            Path path,
+            int nodeId,
+            HostMachine machine,
+            Clock clock,
+            Closeable lock)
             throws IOException {
         this.files = files;
         this.path = path;
@@ -57,7 +62,7 @@ public final class DataDirectory implements AutoCloseable {
         new DirectoryFormat(files, path).closeToOthers(); // only now is it known to be this node's
         state = BrokerState.read(files, path);
         followsOlderBuild = !state.horizonsChecked();
-        cleanMark = CleanMark.take(files, path); // before anything else is changed (P3)
+        cleanMark = CleanShutdownMarker.take(files, path); // before anything else is changed (P3)
         new SpareFile(files, path).releaseIfFull(); // only a running node can free its disk
         runningBootId = machine.bootId();
         diskAttachment = machine.diskAttachment(path);
@@ -79,12 +84,12 @@ public final class DataDirectory implements AutoCloseable {
      */
     public static DataDirectory open(FileSystem files, Path directory, int nodeId)
             throws DataDirectoryException {
-        return open(files, directory, nodeId, Machine.LOCAL, Clock.SYSTEM);
+        return open(files, directory, nodeId, HostMachine.LOCAL, Clock.SYSTEM);
     }
 
     /** Opens the directory with a machine and a clock that may be simulated. */
     public static DataDirectory open(
-            FileSystem files, Path directory, int nodeId, Machine machine, Clock clock)
+            FileSystem files, Path directory, int nodeId, HostMachine machine, Clock clock)
             throws DataDirectoryException {
         Path path = directory.toAbsolutePath().normalize();
         try {
@@ -96,7 +101,7 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     private static DataDirectory openLocked(
-            FileSystem files, Path path, int nodeId, Machine machine, Clock clock)
+            FileSystem files, Path path, int nodeId, HostMachine machine, Clock clock)
             throws IOException {
         Closeable lock = machine.lock(path);
         try {
@@ -286,7 +291,7 @@ public final class DataDirectory implements AutoCloseable {
      * is valid only with the last epoch that the controller gave this broker and directory. The
      * caller must check that.
      */
-    public Optional<CleanMark> cleanMark() {
+    public Optional<CleanShutdownMarker> cleanMark() {
         return cleanMark;
     }
 
@@ -296,7 +301,8 @@ public final class DataDirectory implements AutoCloseable {
      *
      * @throws DataDirectoryException if the disk fails
      */
-    public synchronized void writeCleanMark(CleanMark mark) throws DataDirectoryException {
+    public synchronized void writeCleanMark(CleanShutdownMarker mark)
+            throws DataDirectoryException {
         store(() -> mark.write(files, path));
     }
 
@@ -329,12 +335,12 @@ public final class DataDirectory implements AutoCloseable {
     }
 
     /** Returns all strays, the latest last. */
-    public List<Stray> strays() {
+    public List<StrayLog> strays() {
         return strays.list();
     }
 
-    /** Deletes the strays that are due ({@link StrayRule}), and returns them. */
-    public List<Stray> deleteStrays(Predicate<Stray> isDue) throws IOException {
+    /** Deletes the strays that are due ({@link StrayDeletionRule}), and returns them. */
+    public List<StrayLog> deleteStrays(Predicate<StrayLog> isDue) throws IOException {
         return strays.delete(isDue);
     }
 

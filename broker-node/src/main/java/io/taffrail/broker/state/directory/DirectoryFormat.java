@@ -23,13 +23,13 @@ record DirectoryFormat(FileSystem files, Path directory) {
      */
     private static final Set<String> MEANS_NOTHING =
             Set.of(
-                    DirectoryLock.FILE_NAME,
+                    DataDirectoryLock.FILE_NAME,
                     BrokerState.FILE_NAME,
                     BrokerState.FILE_NAME + SmallFile.UNFINISHED_SUFFIX,
                     NodeProperties.FILE_NAME + SmallFile.UNFINISHED_SUFFIX,
                     DataDirectory.TIER,
                     SpareFile.FILE_NAME,
-                    RaftSpare.FILE_NAME,
+                    RaftDiskReserve.FILE_NAME,
                     "lost+found");
 
     /** Creates the directory if it is missing. It is durable when this returns. */
@@ -69,7 +69,7 @@ record DirectoryFormat(FileSystem files, Path directory) {
     }
 
     /** Returns the identity of the directory. Formats the directory if it is empty. */
-    NodeProperties readOrFormat(int nodeId, Machine machine) throws IOException {
+    NodeProperties readOrFormat(int nodeId, HostMachine machine) throws IOException {
         Optional<NodeProperties> existing = NodeProperties.read(files, directory);
         if (existing.isPresent()) {
             return existing.get();

@@ -7,13 +7,13 @@ import io.taffrail.logstore.inspect.LogStep;
 import io.taffrail.logstore.inspect.LogWalk;
 import io.taffrail.logstore.inspect.SegmentFile;
 import io.taffrail.logstore.journal.JournalReplay;
-import io.taffrail.logstore.recovery.Suspicion;
-import io.taffrail.logstore.segment.IndexProof;
+import io.taffrail.logstore.recovery.LossSuspicion;
+import io.taffrail.logstore.segment.IndexVerifier;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.MetadataVersion;
-import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.recovery.SurvivingNodeReport;
 import java.io.Closeable;
 import java.io.IOException;
 import java.nio.file.Path;
@@ -33,12 +33,12 @@ public final class StoppedDirectory implements Closeable {
 
     private final FileSystem files;
     private final Path path;
-    private final Machine machine;
+    private final HostMachine machine;
     private final Closeable lock;
     private final BrokerState state;
     private NodeProperties properties;
 
-    private StoppedDirectory(FileSystem files, Path path, Machine machine, Closeable lock)
+    private StoppedDirectory(FileSystem files, Path path, HostMachine machine, Closeable lock)
             throws IOException {
         this.files = files;
         this.path = path;
@@ -59,7 +59,7 @@ public final class StoppedDirectory implements Closeable {
      * @throws IOException if it is not the data directory of a cluster's node, is damaged, or is in
      *     use
      */
-    public static StoppedDirectory open(FileSystem files, Path directory, Machine machine)
+    public static StoppedDirectory open(FileSystem files, Path directory, HostMachine machine)
             throws IOException {
         Path path = directory.toAbsolutePath().normalize();
         if (!files.isDirectory(path) || !files.exists(path.resolve(NodeProperties.FILE_NAME))) {
@@ -104,17 +104,17 @@ public final class StoppedDirectory implements Closeable {
      *
      * @param controllerVersion last entry in {@link #raftDirectory}
      */
-    public Survivor report(Optional<MetadataVersion> controllerVersion, long nowMs)
+    public SurvivingNodeReport report(Optional<MetadataVersion> controllerVersion, long nowMs)
             throws IOException {
         JournalReplay.run(files, path, path.resolve(DataDirectory.LOGS));
-        List<Survivor.Log> logs = new ArrayList<>();
+        List<SurvivingNodeReport.Log> logs = new ArrayList<>();
         for (Path directory : files.list(path.resolve(DataDirectory.LOGS))) {
             Optional<TopicPartition> partition = partitionOf(directory);
             if (partition.isPresent() && LogFiles.isLog(files, directory)) {
                 logs.add(extent(new LogFiles(files, directory, partition.get())));
             }
         }
-        return new Survivor(
+        return new SurvivingNodeReport(
                 clusterId(),
                 nodeId(),
                 directoryId(),
@@ -139,13 +139,13 @@ public final class StoppedDirectory implements Closeable {
      * Finds the last valid entry. The search begins at the last record that is known to be on disk.
      * It goes back by segments if that record is lost.
      */
-    private static Survivor.Log extent(LogFiles log) throws IOException {
+    private static SurvivingNodeReport.Log extent(LogFiles log) throws IOException {
         long start = log.logStartOffset();
         List<Long> from = new ArrayList<>();
         log.segments().forEach(segment -> from.add(segment.baseOffset()));
         from.add(Math.max(0, log.knownDurableEndOffset() - 1));
         boolean damaged =
-                Suspicion.lossIn(log.files(), log.directory()).isPresent()
+                LossSuspicion.lossIn(log.files(), log.directory()).isPresent()
                         || from.get(0) > start
                         || hasGap(log);
         long end = start;
@@ -164,7 +164,7 @@ public final class StoppedDirectory implements Closeable {
                 }
             }
         }
-        return new Survivor.Log(
+        return new SurvivingNodeReport.Log(
                 log.partition(),
                 start,
                 end,
@@ -180,7 +180,7 @@ public final class StoppedDirectory implements Closeable {
             SegmentFile segment = segments.get(i);
             long next = segments.get(i + 1).baseOffset();
             OptionalLong indexed =
-                    IndexProof.claimedEndOffset(
+                    IndexVerifier.claimedEndOffset(
                             log.files(), log.directory(), segment.baseOffset(), segment.bytes());
             if (indexed.isPresent()
                     ? indexed.getAsLong() != next

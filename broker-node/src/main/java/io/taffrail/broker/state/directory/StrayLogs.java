@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 final class StrayLogs {
     private static final Logger LOG = LoggerFactory.getLogger(StrayLogs.class);
-    private static final String STRAY = Stray.SUFFIX;
+    private static final String STRAY = StrayLog.SUFFIX;
     private static final String DELETED = ".deleted";
 
     private final FileSystem files;
@@ -132,21 +132,21 @@ final class StrayLogs {
     }
 
     /** Returns all strays, the latest last. */
-    synchronized List<Stray> list() {
+    synchronized List<StrayLog> list() {
         long now = clock.nanoTime();
         return sinceNanos.entrySet().stream()
                 .map(stray ->
-                        new Stray(
+                        new StrayLog(
                                 logs.resolve(stray.getKey() + STRAY),
                                 Duration.ofNanos(now - stray.getValue())))
                 .toList();
     }
 
     /** Deletes the strays that are due, and returns them. Repeats deletions that have failed. */
-    List<Stray> delete(Predicate<Stray> isDue) throws IOException {
-        List<Stray> deleted = new ArrayList<>();
+    List<StrayLog> delete(Predicate<StrayLog> isDue) throws IOException {
+        List<StrayLog> deleted = new ArrayList<>();
         synchronized (this) {
-            for (Stray stray : list()) {
+            for (StrayLog stray : list()) {
                 if (isDue.test(stray)) {
                     if (files.exists(stray.directory())) { // otherwise an operator needed its room
                         remains.add(doom(stray.directory(), stray.logName()));

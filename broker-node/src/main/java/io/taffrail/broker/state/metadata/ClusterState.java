@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.state.metadata;
 
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.model.cluster.MetadataImage;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -108,14 +108,14 @@ public final class ClusterState implements ClusterView {
     }
 
     @Override
-    public Subscription subscribe(Consumer<MetadataImage> listener) {
+    public ListenerRegistration subscribe(Consumer<MetadataImage> listener) {
         long number = nextWatcher.incrementAndGet();
         watchers.put(number, listener);
         return () -> watchers.remove(number);
     }
 
     @Override
-    public Subscription whenOutOfTouch(Runnable listener) {
+    public ListenerRegistration whenOutOfTouch(Runnable listener) {
         long number = nextWatcher.incrementAndGet();
         outOfTouchListeners.put(number, listener);
         return () -> outOfTouchListeners.remove(number);

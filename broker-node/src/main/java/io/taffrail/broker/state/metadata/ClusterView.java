@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.state.metadata;
 
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MetadataVersion;
 import java.time.Duration;
@@ -29,14 +29,14 @@ public interface ClusterView {
      * Calls {@code listener} with each new image, in order, once it is in effect. The listener must
      * not block.
      */
-    Subscription subscribe(Consumer<MetadataImage> listener);
+    ListenerRegistration subscribe(Consumer<MetadataImage> listener);
 
     /**
      * Calls {@code listener} when no controller has answered this broker for the session timeout,
      * and repeats this until one answers. Other brokers may lead this broker's partitions by then.
      * The listener must not block.
      */
-    Subscription whenOutOfTouch(Runnable listener);
+    ListenerRegistration whenOutOfTouch(Runnable listener);
 
     /**
      * Completes with the first image for which {@code condition} holds, or with the newest one

@@ -38,7 +38,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /** Client of the active controller. It looks for that controller if it is unknown. Thread-safe. */
-public final class ControllerClient implements ActiveController {
+public final class ControllerClient implements ControllerRequests {
     private static final Duration BACK_OFF = Duration.ofMillis(50);
 
     private final ControllerChannels channels;

@@ -3,7 +3,7 @@ package io.taffrail.broker.state.metadata;
 
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
-import io.taffrail.api.transport.Reconnection;
+import io.taffrail.api.transport.ChannelReconnection;
 import io.taffrail.broker.transport.peer.ChannelFactory;
 import io.taffrail.model.HostPort;
 import java.util.LinkedHashMap;
@@ -84,7 +84,7 @@ final class ControllerRoute {
             inUse = inUse.equals(named.get()) ? configured.get() : named.get();
         }
         failed = false;
-        return Reconnection.prepare(present());
+        return ChannelReconnection.prepare(present());
     }
 
     private ManagedChannel present() {

@@ -69,7 +69,7 @@ public final class MetadataFollower implements AutoCloseable {
     private final ClusterState cluster;
     private final ControllerContact contact;
     private final Effect effect;
-    private final ImageRule images;
+    private final MetadataImageRule images;
     private final Clock clock;
     private final ScheduledExecutorService executor;
     private volatile long heardNanos;
@@ -81,7 +81,7 @@ public final class MetadataFollower implements AutoCloseable {
     private final Set<String> told = new HashSet<>(); // reasons logged since the last metadata
     private long registered;
     private Feed feed; // null while there is none
-    private FeedProgress progress; // of the feed
+    private MetadataStallDetector progress; // of the feed
     private boolean synced;
     private int turn;
     private boolean completing; // complete() is scheduled
@@ -97,7 +97,7 @@ public final class MetadataFollower implements AutoCloseable {
             ClusterState cluster,
             ControllerContact contact,
             Effect effect,
-            ImageRule images,
+            MetadataImageRule images,
             Clock clock,
             ScheduledExecutorService executor) {
         this.brokerId = brokerId;
@@ -135,7 +135,7 @@ public final class MetadataFollower implements AutoCloseable {
             request.setApplied(MetadataTranslator.toProto(cluster.image().version()));
         }
         heardNanos = clock.nanoTime();
-        progress = new FeedProgress(heardNanos);
+        progress = new MetadataStallDetector(heardNanos);
         feed = new Feed(nextController());
         lookForSilence(feed); // before the call, which may throw: this opens the next feed
         MetadataServiceGrpc.newStub(channels.channel(feed.controller))

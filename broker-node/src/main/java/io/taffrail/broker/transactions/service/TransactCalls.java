@@ -19,8 +19,8 @@ import io.taffrail.broker.records.produce.TransactionWrites;
 import io.taffrail.broker.records.produce.TransactionWrites.Written;
 import io.taffrail.broker.records.trace.TraceContext;
 import io.taffrail.broker.security.CallRights;
-import io.taffrail.broker.transactions.parts.ShareLeaders;
-import io.taffrail.broker.transport.stream.AllOf;
+import io.taffrail.broker.transactions.parts.TransactionPartRouter;
+import io.taffrail.broker.transport.stream.CombinedFutures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.TransactionLimits;
@@ -49,13 +49,13 @@ final class TransactCalls {
     private static final Set<Code> OF_RECORDS = EnumSet.of(Code.INVALID_ARGUMENT, Code.NOT_FOUND);
 
     private final TransactionWrites writes;
-    private final ShareLeaders leaders;
+    private final TransactionPartRouter leaders;
     private final WriterAccess coordinators;
     private final ClosedWriters closed;
 
     TransactCalls(
             TransactionWrites writes,
-            ShareLeaders leaders,
+            TransactionPartRouter leaders,
             WriterAccess coordinators,
             ClosedWriters closed) {
         this.writes = writes;
@@ -66,7 +66,7 @@ final class TransactCalls {
 
     CompletableFuture<TransactResponse> transact(TransactRequest request, TraceContext trace)
             throws RefusedException {
-        TransactionRules.check(request);
+        TransactionRequestChecks.check(request);
         writes.requireOwn(request.getWriter().getProducerId());
         Optional<String> principal = CallRights.current().principal();
         CompletableFuture<String> digest =
@@ -168,7 +168,7 @@ final class TransactCalls {
                                                     .setShare(share)
                                                     .build()));
         }
-        return AllOf.list(leaders.ask(checks))
+        return CombinedFutures.list(leaders.ask(checks))
                 .thenApply(results -> Stream.concat(shares.stream(), passed(results)).toList());
     }
 

@@ -13,19 +13,19 @@ import io.taffrail.api.v1.OpenWriterRequest;
 import io.taffrail.api.v1.OpenWriterResponse;
 import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.Writer;
-import io.taffrail.broker.coordinator.GroupRules;
+import io.taffrail.broker.coordinator.GroupRequestChecks;
 import io.taffrail.broker.coordinator.GroupTopic;
 import io.taffrail.broker.coordinator.WriterAccess;
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.records.produce.TransactionWrites;
 import io.taffrail.broker.records.trace.TraceContext;
 import io.taffrail.broker.replication.api.PartitionLeader;
-import io.taffrail.broker.replication.api.Partitions;
+import io.taffrail.broker.replication.api.PartitionLocator;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.state.metadata.ClusterView;
-import io.taffrail.broker.state.metadata.NoMetadata;
-import io.taffrail.broker.transactions.parts.ShareLeaders;
-import io.taffrail.broker.transactions.parts.ShareListing;
+import io.taffrail.broker.state.metadata.NoMetadataError;
+import io.taffrail.broker.transactions.parts.OpenTransactionListing;
+import io.taffrail.broker.transactions.parts.TransactionPartRouter;
 import io.taffrail.broker.transport.connection.MethodDefinitions;
 import io.taffrail.broker.transport.stream.StreamFailure;
 import io.taffrail.model.Clock;
@@ -45,10 +45,10 @@ import java.util.function.Supplier;
 /** TransactionService, and ShareService for other brokers. Thread-safe; no method blocks. */
 public final class TransactionService {
     private final Environment environment;
-    private final ShareLeaders leaders;
-    private final ShareListing listing;
-    private final Inquiries inquiries;
-    private final StagedCalls staged;
+    private final TransactionPartRouter leaders;
+    private final OpenTransactionListing listing;
+    private final OpenTransactionResolver inquiries;
+    private final KafkaTransactionCalls staged;
     private final ClosedWriters closedWriters = new ClosedWriters();
 
     /**
@@ -60,9 +60,9 @@ public final class TransactionService {
     public record Environment(
             int brokerId,
             ClusterView cluster,
-            Partitions partitions,
+            PartitionLocator partitions,
             Supplier<List<PartitionLeader>> inTransactions,
-            Forwarding forwarding,
+            RequestForwarder forwarding,
             TransactionWrites writes,
             WriterAccess coordinators,
             Clock clock) {}
@@ -73,19 +73,19 @@ public final class TransactionService {
 
     public TransactionService(Environment environment) {
         this.environment = environment;
-        staged = new StagedCalls(environment.writes, environment.coordinators);
+        staged = new KafkaTransactionCalls(environment.writes, environment.coordinators);
         leaders =
-                new ShareLeaders(
+                new TransactionPartRouter(
                         environment.cluster, environment.partitions, environment.forwarding);
         listing =
-                new ShareListing(
+                new OpenTransactionListing(
                         environment.brokerId,
                         environment.inTransactions,
                         environment.cluster,
                         environment.forwarding,
                         environment.clock);
         inquiries =
-                new Inquiries(
+                new OpenTransactionResolver(
                         environment.inTransactions, environment.coordinators, environment.clock);
     }
 
@@ -101,8 +101,9 @@ public final class TransactionService {
         TransactCalls transact =
                 new TransactCalls(
                         environment.writes, leaders, environment.coordinators, closedWriters);
-        OperatorCalls operators =
-                new OperatorCalls(listing, leaders, environment.coordinators, environment.cluster);
+        TransactionAdminCalls operators =
+                new TransactionAdminCalls(
+                        listing, leaders, environment.coordinators, environment.cluster);
         return List.of(
                 MethodDefinitions.service(
                         TransactionServiceGrpc.getServiceDescriptor(),
@@ -149,7 +150,7 @@ public final class TransactionService {
     }
 
     private <Q, R> CompletableFuture<R> handle(Handler<Q, R> handler, Q request) {
-        Optional<LogFailure> refusal = NoMetadata.refusal(environment.cluster.image());
+        Optional<LogFailure> refusal = NoMetadataError.refusal(environment.cluster.image());
         try {
             return refusal.isPresent()
                     ? CompletableFuture.failedFuture(new RefusedException(refusal.get()))
@@ -172,9 +173,9 @@ public final class TransactionService {
 
     private CompletableFuture<OpenWriterResponse> open(OpenWriterRequest request)
             throws RefusedException {
-        GroupRules.check(request);
+        GroupRequestChecks.check(request);
         if (request.getReplaces() != 0) {
-            TransactionRules.checkId(request.getReplaces(), "replaces");
+            TransactionRequestChecks.checkId(request.getReplaces(), "replaces");
             environment.writes.requireOwn(request.getReplaces());
         }
         CallRights caller = CallRights.current();
@@ -224,7 +225,7 @@ public final class TransactionService {
 
     private CompletableFuture<CloseWriterResponse> close(CloseWriterRequest request)
             throws RefusedException {
-        TransactionRules.check(request.getWriter());
+        TransactionRequestChecks.check(request.getWriter());
         environment.writes.requireOwn(request.getWriter().getProducerId());
         return ask(
                         request.getWriter(),

@@ -26,11 +26,11 @@ public final class ClientMemory {
     private static final Logger LOG = LoggerFactory.getLogger(ClientMemory.class);
 
     /** Key of a connection's share in the attributes of its calls. */
-    public static final Attributes.Key<Share> KEY =
+    public static final Attributes.Key<ConnectionUsage> KEY =
             Attributes.Key.create("io.taffrail.broker.client-memory");
 
     /** Key of a holding of the current call, for handlers that do not see its attributes. */
-    public static final Context.Key<Supplier<Holding>> OF_CALL =
+    public static final Context.Key<Supplier<HeldMemory>> OF_CALL =
             Context.keyWithDefault("client-memory", () -> holding(Attributes.EMPTY));
 
     private final MemoryPlan plan;
@@ -41,7 +41,7 @@ public final class ClientMemory {
                     .orElseThrow();
     private final AtomicLong totalBytes = new AtomicLong();
     private final AtomicLong evictions = new AtomicLong();
-    private final Set<Share> shares = ConcurrentHashMap.newKeySet();
+    private final Set<ConnectionUsage> shares = ConcurrentHashMap.newKeySet();
 
     public ClientMemory(MemoryPlan plan) {
         this.plan = plan;
@@ -63,8 +63,8 @@ public final class ClientMemory {
      *
      * @param disconnect closes the connection later, on its own thread
      */
-    Share open(SocketAddress address, Executor loop, Runnable disconnect) {
-        Share share = new Share(address, loop, disconnect);
+    ConnectionUsage open(SocketAddress address, Executor loop, Runnable disconnect) {
+        ConnectionUsage share = new ConnectionUsage(address, loop, disconnect);
         shares.add(share);
         return share;
     }
@@ -73,17 +73,19 @@ public final class ClientMemory {
      * Returns a new holding in the share of a call's connection. It counts nowhere if the server
      * has set none.
      */
-    public static Holding holding(Attributes call) {
-        return new Holding(call.get(KEY));
+    public static HeldMemory holding(Attributes call) {
+        return new HeldMemory(call.get(KEY));
     }
 
     private synchronized void makeRoom() {
         if (totalBytes.get() > limitBytes()) {
-            shares.stream().max(Comparator.comparingLong(Share::bytes)).ifPresent(this::evict);
+            shares.stream()
+                    .max(Comparator.comparingLong(ConnectionUsage::bytes))
+                    .ifPresent(this::evict);
         }
     }
 
-    private void evict(Share largest) {
+    private void evict(ConnectionUsage largest) {
         LOG.warn(
                 "closing the connection from {}, which occupies {} bytes, because all connections together exceed {}. If that client is not at fault, give this node a larger heap (-Xmx)",
                 largest.address,
@@ -103,18 +105,18 @@ public final class ClientMemory {
     }
 
     /** Memory of one connection. */
-    public final class Share {
+    public final class ConnectionUsage {
         private final SocketAddress address;
-        private final WorkerTurns turns;
-        private final WorkerTurns tailTurns;
+        private final ConnectionWorkQueue turns;
+        private final ConnectionWorkQueue tailTurns;
         private final Runnable disconnect;
         private volatile boolean evicted;
         private long bytes; // guarded by this
         private boolean counts = true; // guarded by this
 
-        private Share(SocketAddress address, Executor loop, Runnable disconnect) {
-            this.turns = new WorkerTurns(loop);
-            this.tailTurns = new WorkerTurns(loop);
+        private ConnectionUsage(SocketAddress address, Executor loop, Runnable disconnect) {
+            this.turns = new ConnectionWorkQueue(loop);
+            this.tailTurns = new ConnectionWorkQueue(loop);
             this.address = address;
             this.disconnect = disconnect;
         }
@@ -163,11 +165,11 @@ public final class ClientMemory {
     }
 
     /** Part of a share that has one owner, who sets it to 0 in the end. */
-    public static final class Holding {
-        private final Share share; // null: none
+    public static final class HeldMemory {
+        private final ConnectionUsage share; // null: none
         private long bytes;
 
-        Holding(Share share) {
+        HeldMemory(ConnectionUsage share) {
             this.share = share;
         }
 
@@ -181,7 +183,7 @@ public final class ClientMemory {
 
         /**
          * Returns an executor for tasks that create a response of at most {@code limitBytes}. See
-         * {@link WorkerTurns}.
+         * {@link ConnectionWorkQueue}.
          */
         public Executor inTurns(Executor workers, int limitBytes) {
             return share == null ? workers : task -> share.turns.execute(workers, task, limitBytes);

@@ -56,7 +56,7 @@ public final class ProxiedCalls implements ServerInterceptor {
      * Ends a call of a client that is above a limit. Its connection may serve other clients too.
      */
     public static <Q> ServerCall.Listener<Q> refuse(ServerCall<Q, ?> call, String excess) {
-        CallEnd.with(
+        CallCloser.with(
                 call,
                 StatusTranslator.toException(
                         LogFailure.of(

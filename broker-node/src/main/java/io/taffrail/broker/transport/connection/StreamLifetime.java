@@ -3,7 +3,7 @@ package io.taffrail.broker.transport.connection;
 
 import io.grpc.Attributes;
 import io.grpc.ServerCall;
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.LinkedHashSet;
@@ -47,7 +47,7 @@ public final class StreamLifetime {
      * once on this thread. The listener must not block. A stream closes its subscription when it
      * ends.
      */
-    public Subscription whenOver(Consumer<LogFailure> listener) {
+    public ListenerRegistration whenOver(Consumer<LogFailure> listener) {
         return subscribe(new Registration(listener, false));
     }
 
@@ -55,11 +55,11 @@ public final class StreamLifetime {
      * Does the same as {@link #whenOver}, but only when the server stops. It is for streams that
      * continue on an old connection.
      */
-    public Subscription whenStopping(Consumer<LogFailure> listener) {
+    public ListenerRegistration whenStopping(Consumer<LogFailure> listener) {
         return subscribe(new Registration(listener, true));
     }
 
-    private Subscription subscribe(Registration registration) {
+    private ListenerRegistration subscribe(Registration registration) {
         add(registration).ifPresent(registration.listener);
         return registration;
     }
@@ -99,7 +99,7 @@ public final class StreamLifetime {
      * Subscription of a listener. Compared by identity, because the same listener may be subscribed
      * twice.
      */
-    private final class Registration implements Subscription {
+    private final class Registration implements ListenerRegistration {
         private final Consumer<LogFailure> listener;
         private final boolean outlivesAge;
 

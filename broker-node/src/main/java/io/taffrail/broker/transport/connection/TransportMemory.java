@@ -31,14 +31,14 @@ public final class TransportMemory extends ChannelInboundHandlerAdapter {
     private static final int RECOUNT_BYTES = 1 << 10;
 
     private final Http2Connection http2;
-    private final ClientMemory.Holding unread;
+    private final ClientMemory.HeldMemory unread;
     private long receivedBytes; // since the last count
     private long unreadBytes;
     private boolean recountScheduled;
 
-    private TransportMemory(Http2Connection http2, ClientMemory.Share share) {
+    private TransportMemory(Http2Connection http2, ClientMemory.ConnectionUsage share) {
         this.http2 = http2;
-        this.unread = new ClientMemory.Holding(share);
+        this.unread = new ClientMemory.HeldMemory(share);
     }
 
     /**
@@ -46,8 +46,10 @@ public final class TransportMemory extends ChannelInboundHandlerAdapter {
      *
      * @param loop runs tasks on the event loop of the connection
      */
-    public static ClientMemory.Share watch(Channel channel, Executor loop, ClientMemory memory) {
-        ClientMemory.Share share = memory.open(channel.remoteAddress(), loop, () -> abort(channel));
+    public static ClientMemory.ConnectionUsage watch(
+            Channel channel, Executor loop, ClientMemory memory) {
+        ClientMemory.ConnectionUsage share =
+                memory.open(channel.remoteAddress(), loop, () -> abort(channel));
         channel.closeFuture().addListener(closed -> share.stopCounting());
         return share;
     }
@@ -57,9 +59,9 @@ public final class TransportMemory extends ChannelInboundHandlerAdapter {
      *
      * @param loop runs tasks on the event loop of the connection
      */
-    public static ClientMemory.Share watch(
+    public static ClientMemory.ConnectionUsage watch(
             Channel channel, Executor loop, Http2Connection http2, ClientMemory memory) {
-        ClientMemory.Share share = watch(channel, loop, memory);
+        ClientMemory.ConnectionUsage share = watch(channel, loop, memory);
         http2.addListener(
                 new Http2ConnectionAdapter() {
                     @Override
@@ -138,9 +140,9 @@ public final class TransportMemory extends ChannelInboundHandlerAdapter {
 
     /** Counts responses until they are written to the socket. */
     private static final class Unsent extends ChannelOutboundHandlerAdapter {
-        private final ClientMemory.Share share;
+        private final ClientMemory.ConnectionUsage share;
 
-        Unsent(ClientMemory.Share share) {
+        Unsent(ClientMemory.ConnectionUsage share) {
             this.share = share;
         }
 

@@ -74,29 +74,29 @@ public final class HttpEndpoints implements AutoCloseable {
         }
     }
 
-    private static List<Page> pages(
+    private static List<HttpPage> pages(
             PrometheusMeterRegistry registry,
             Supplier<List<String>> notReadyReasons,
             Optional<HttpSecurity> security) {
         return List.of(
-                new Page(
+                new HttpPage(
                         "/metrics",
                         request ->
                                 security.flatMap(guard -> guard.refuse(request))
                                         .orElseGet(() -> scrape(registry, request))),
-                new Page("/healthz", request -> Answer.text(200, "alive\n")),
-                new Page("/readyz", request -> readiness(notReadyReasons.get())));
+                new HttpPage("/healthz", request -> HttpAnswer.text(200, "alive\n")),
+                new HttpPage("/readyz", request -> readiness(notReadyReasons.get())));
     }
 
-    private static Answer scrape(PrometheusMeterRegistry registry, HttpExchange request) {
-        return Scrape.of(
+    private static HttpAnswer scrape(PrometheusMeterRegistry registry, HttpExchange request) {
+        return MetricsScrape.of(
                 registry, Objects.toString(request.getRequestHeaders().getFirst("Accept"), ""));
     }
 
-    private static Answer readiness(List<String> reasons) {
+    private static HttpAnswer readiness(List<String> reasons) {
         return reasons.isEmpty()
-                ? Answer.text(200, "ready\n")
-                : Answer.text(503, "not ready:\n" + String.join("\n", reasons) + "\n");
+                ? HttpAnswer.text(200, "ready\n")
+                : HttpAnswer.text(503, "not ready:\n" + String.join("\n", reasons) + "\n");
     }
 
     private static HttpServer bind(HostPort listen, Optional<HttpSecurity> security)

@@ -33,7 +33,7 @@ public record HttpSecurity(
     }
 
     /** Returns the answer to a request that may not read the metrics. */
-    Optional<Answer> refuse(HttpExchange exchange) {
+    Optional<HttpAnswer> refuse(HttpExchange exchange) {
         return metricsRefusal
                 .apply((HttpsExchange) exchange)
                 .map(why -> {
@@ -44,7 +44,7 @@ public record HttpSecurity(
                                 case ACCESS_DENIED -> 403;
                                 default -> 503;
                             };
-                    return Answer.text(status, why.message() + "\n");
+                    return HttpAnswer.text(status, why.message() + "\n");
                 });
     }
 }

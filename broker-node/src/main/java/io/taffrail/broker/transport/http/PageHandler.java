@@ -15,7 +15,7 @@ import org.slf4j.LoggerFactory;
  * Handler that answers GET and HEAD with pages, and other requests with an error that says what is
  * allowed.
  */
-record PageHandler(List<Page> pages) implements HttpHandler {
+record PageHandler(List<HttpPage> pages) implements HttpHandler {
     private static final Logger LOG = LoggerFactory.getLogger(PageHandler.class);
 
     private static final long NO_BODY = -1;
@@ -27,26 +27,27 @@ record PageHandler(List<Page> pages) implements HttpHandler {
         }
     }
 
-    private Answer answer(HttpExchange exchange) {
+    private HttpAnswer answer(HttpExchange exchange) {
         String path = exchange.getRequestURI().getPath();
-        Optional<Page> page = pages.stream().filter(each -> each.path().equals(path)).findFirst();
+        Optional<HttpPage> page =
+                pages.stream().filter(each -> each.path().equals(path)).findFirst();
         if (page.isEmpty()) {
-            return Answer.text(404, "page not found; the pages are " + paths() + "\n");
+            return HttpAnswer.text(404, "page not found; the pages are " + paths() + "\n");
         }
         if (!isRead(exchange)) {
             exchange.getResponseHeaders().set("Allow", "GET, HEAD");
-            return Answer.text(405, "only GET and HEAD are allowed\n");
+            return HttpAnswer.text(405, "only GET and HEAD are allowed\n");
         }
         try {
             return page.get().content().apply(exchange);
         } catch (RuntimeException e) {
             LOG.error("cannot create the page {}", path, e);
-            return Answer.text(500, "internal error; the log of this node has the cause\n");
+            return HttpAnswer.text(500, "internal error; the log of this node has the cause\n");
         }
     }
 
     private String paths() {
-        return pages.stream().map(Page::path).collect(Collectors.joining(", "));
+        return pages.stream().map(HttpPage::path).collect(Collectors.joining(", "));
     }
 
     private static boolean isRead(HttpExchange exchange) {
@@ -54,7 +55,7 @@ record PageHandler(List<Page> pages) implements HttpHandler {
                 || exchange.getRequestMethod().equals("HEAD");
     }
 
-    private static void send(HttpExchange exchange, Answer answer) throws IOException {
+    private static void send(HttpExchange exchange, HttpAnswer answer) throws IOException {
         byte[] body = answer.bytes();
         Headers headers = exchange.getResponseHeaders();
         headers.set("Content-Type", answer.contentType());

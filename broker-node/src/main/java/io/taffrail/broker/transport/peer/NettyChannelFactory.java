@@ -66,7 +66,7 @@ public final class NettyChannelFactory implements ChannelFactory {
         NettyChannelBuilder channel = SocketOptions.channel(address, tls);
         tls.ifPresent(context ->
                 InternalNettyChannelBuilder.setProtocolNegotiatorFactory(
-                        channel, () -> new ReportedTls(context, onHandshake)));
+                        channel, () -> new HandshakeReportingTls(context, onHandshake)));
         return channel.intercept(new UnsentCalls())
                 .disableRetry() // P14: gRPC must not repeat a lost write on its own
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)

@@ -3,7 +3,7 @@ package io.taffrail.broker.transport.peer;
 
 import io.grpc.Deadline;
 import io.grpc.ManagedChannel;
-import io.taffrail.api.transport.Reconnection;
+import io.taffrail.api.transport.ChannelReconnection;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
@@ -58,12 +58,13 @@ public final class PeerChannels implements AutoCloseable {
      * @throws IllegalStateException if the connections are closed
      */
     public ManagedChannel channel(HostPort address, Use use) {
-        return Reconnection.prepare(present(new Key(address, use), () -> factory.open(address)));
+        return ChannelReconnection.prepare(
+                present(new Key(address, use), () -> factory.open(address)));
     }
 
     /** Does the same for calls whose listeners run on {@code thread}, which serves a new socket. */
     public ManagedChannel channel(HostPort address, Use use, Executor thread) {
-        return Reconnection.prepare(
+        return ChannelReconnection.prepare(
                 present(new Key(address, use), () -> factory.open(address, thread)));
     }
 
@@ -89,7 +90,7 @@ public final class PeerChannels implements AutoCloseable {
             broker.apiAddress().ifPresent(address -> registered.put(address, broker.brokerEpoch()));
         }
         takeUnless(registered.keySet()).forEach(ManagedChannel::shutdownNow);
-        registeredAgain(registered).forEach(Reconnection::restart);
+        registeredAgain(registered).forEach(ChannelReconnection::restart);
     }
 
     private synchronized List<ManagedChannel> registeredAgain(Map<HostPort, Long> registered) {

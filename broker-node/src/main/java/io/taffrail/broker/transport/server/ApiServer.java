@@ -26,13 +26,13 @@ import io.taffrail.api.transport.SocketOptions;
 import io.taffrail.api.v1.SignInServiceGrpc;
 import io.taffrail.broker.MemoryPlan;
 import io.taffrail.broker.transport.connection.ClientMemory;
+import io.taffrail.broker.transport.connection.ClientRedirects;
 import io.taffrail.broker.transport.connection.ConnectionLifetimes;
 import io.taffrail.broker.transport.connection.ConnectionLimit;
-import io.taffrail.broker.transport.connection.EndsWithConnection;
 import io.taffrail.broker.transport.connection.OpenCalls;
 import io.taffrail.broker.transport.connection.ProxiedCalls;
-import io.taffrail.broker.transport.connection.Redirects;
-import io.taffrail.broker.transport.connection.SilenceLimit;
+import io.taffrail.broker.transport.connection.SilentConnectionTimeout;
+import io.taffrail.broker.transport.connection.StreamLifetimeInterceptor;
 import io.taffrail.broker.transport.stream.ReceiveBuffers;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
@@ -57,7 +57,8 @@ public final class ApiServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ApiServer.class);
     private static final Duration PING_INTERVAL = Duration.ofSeconds(20);
     private static final Duration MAX_SILENCE = Duration.ofSeconds(30);
-    private static final Duration PING_TIMEOUT = MAX_SILENCE; // so SilenceLimit comes first
+    private static final Duration PING_TIMEOUT =
+            MAX_SILENCE; // so SilentConnectionTimeout comes first
     private static final Duration PERMITTED_PING_INTERVAL = Duration.ofSeconds(10);
 
     /** Time at a stop for repeatable calls to end, and for clients to take their last answers. */
@@ -81,10 +82,10 @@ public final class ApiServer implements AutoCloseable {
     private final ClusterIdCheck clusterIdCheck;
     private final ConnectionLimit connections;
     private final ConnectionLifetimes lifetimes;
-    private final Redirects redirects;
+    private final ClientRedirects redirects;
     private final EventLoops eventLoops = EventLoops.start();
     private final ClientMemory memory;
-    private final PendingCalls pending;
+    private final UnaryCallMemoryLimit pending;
     private final OpenCalls openCalls = new OpenCalls();
     private final HealthStatusManager health = new HealthStatusManager();
     private final List<String> healthNames = new ArrayList<>(List.of(OVERALL));
@@ -103,7 +104,7 @@ public final class ApiServer implements AutoCloseable {
         this.limits = limits;
         this.plan = plan;
         this.memory = new ClientMemory(plan);
-        this.pending = new PendingCalls(plan.pendingCallBytes(), eventLoops.timer());
+        this.pending = new UnaryCallMemoryLimit(plan.pendingCallBytes(), eventLoops.timer());
         this.buffers = new ReceiveBuffers(plan.receiveBufferBytes());
         this.security = security;
         this.clusterIdCheck = new ClusterIdCheck(services.clusterId());
@@ -112,7 +113,7 @@ public final class ApiServer implements AutoCloseable {
                         limits.maxConnections(),
                         limits.maxConnectionsPerAddress(),
                         limits.proxies());
-        this.redirects = new Redirects(Clock.SYSTEM, limits.proxies());
+        this.redirects = new ClientRedirects(Clock.SYSTEM, limits.proxies());
         this.lifetimes =
                 new ConnectionLifetimes(
                         limits.connectionAge(),
@@ -130,16 +131,19 @@ public final class ApiServer implements AutoCloseable {
             builder.addService(
                     guarded(
                             ServerInterceptors.intercept(
-                                    service, EndsWithConnection.whenStopping())));
+                                    service, StreamLifetimeInterceptor.whenStopping())));
         }
         for (ServerServiceDefinition service : tools()) {
             builder.addService(
-                    guarded(ServerInterceptors.intercept(service, EndsWithConnection.always())));
+                    guarded(
+                            ServerInterceptors.intercept(
+                                    service, StreamLifetimeInterceptor.always())));
         }
         UncaughtExceptions uncaught = new UncaughtExceptions();
         CallCounting counting = new CallCounting(observer, Clock.SYSTEM);
         builder.intercept(uncaught);
-        ResetLimit resets = new ResetLimit(limits.maxStreamsPerConnection(), Clock.SYSTEM);
+        StreamResetLimit resets =
+                new StreamResetLimit(limits.maxStreamsPerConnection(), Clock.SYSTEM);
         builder.addTransportFilter(resets).intercept(resets);
         builder.intercept(new ProxiedCalls(limits.proxies(), limits.maxConnectionsPerAddress()));
         builder.intercept(openCalls);
@@ -200,7 +204,8 @@ public final class ApiServer implements AutoCloseable {
     /** Leaves out the check of the cluster's id, which a stranger must not learn. */
     private ServerServiceDefinition signIn(ApiSecurity gate) {
         return MalformedRequests.refusedBefore(
-                ServerInterceptors.intercept(gate.signIn(), EndsWithConnection.whenStopping()),
+                ServerInterceptors.intercept(
+                        gate.signIn(), StreamLifetimeInterceptor.whenStopping()),
                 MAX_SIGN_IN_BYTES,
                 buffers);
     }
@@ -220,7 +225,8 @@ public final class ApiServer implements AutoCloseable {
     }
 
     private ServerStreamTracer.Factory requestSizes() {
-        return RequestSize.limitedTo(this::maxRequestBytes, plan.maxParsedRequestBytes(), pending);
+        return RequestSizeLimit.limitedTo(
+                this::maxRequestBytes, plan.maxParsedRequestBytes(), pending);
     }
 
     private NettyServerBuilder transport(HostPort listen, ByteBufAllocator allocator) {
@@ -234,7 +240,7 @@ public final class ApiServer implements AutoCloseable {
                 .workerEventLoopGroup(eventLoops.workers())
                 .channelFactory(this::listeningChannel)
                 .withChildOption(ChannelOption.ALLOCATOR, allocator)
-                .maxInboundMessageSize(Integer.MAX_VALUE) // RequestSize limits it instead
+                .maxInboundMessageSize(Integer.MAX_VALUE) // RequestSizeLimit limits it instead
                 .addStreamTracerFactory(requestSizes())
                 .maxConcurrentCallsPerConnection(limits.maxStreamsPerConnection())
                 .keepAliveTime(PING_INTERVAL.toMillis(), TimeUnit.MILLISECONDS)
@@ -249,7 +255,10 @@ public final class ApiServer implements AutoCloseable {
     private NioServerSocketChannel listeningChannel() {
         NioServerSocketChannel channel = new NioServerSocketChannel();
         channel.pipeline()
-                .addLast(redirects.acceptor(), connections, new SilenceLimit(MAX_SILENCE));
+                .addLast(
+                        redirects.acceptor(),
+                        connections,
+                        new SilentConnectionTimeout(MAX_SILENCE));
         return channel;
     }
 
@@ -319,7 +328,7 @@ public final class ApiServer implements AutoCloseable {
                 .description(
                         "Memory of the streams, slots, requests and unread responses of all clients")
                 .register(registry);
-        Gauge.builder("taffrail.api.pending.bytes", pending, PendingCalls::bytes)
+        Gauge.builder("taffrail.api.pending.bytes", pending, UnaryCallMemoryLimit::bytes)
                 .description("Memory of large unary calls in progress")
                 .register(registry);
         FunctionCounter.builder("taffrail.api.evictions", memory, ClientMemory::evictions)

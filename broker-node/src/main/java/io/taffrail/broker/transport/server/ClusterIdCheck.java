@@ -8,7 +8,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.taffrail.api.ClusterIdHeader;
 import io.taffrail.api.StatusTranslator;
-import io.taffrail.broker.transport.connection.CallEnd;
+import io.taffrail.broker.transport.connection.CallCloser;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.Optional;
@@ -31,7 +31,7 @@ final class ClusterIdCheck implements ServerInterceptor {
         Optional<LogFailure> refusal =
                 Optional.ofNullable(headers.get(ClusterIdHeader.KEY)).flatMap(this::refusal);
         if (refusal.isPresent()) {
-            CallEnd.with(call, StatusTranslator.toException(refusal.get()));
+            CallCloser.with(call, StatusTranslator.toException(refusal.get()));
             return new ServerCall.Listener<>() {};
         }
         return next.startCall(

@@ -56,7 +56,7 @@ final class LocalApi {
     /** Implements {@link ApiServer#connectLocally}. */
     io.grpc.Channel connect(Channel client) {
         StreamThread thread = StreamThread.current(client.eventLoop());
-        ClientMemory.Share share = TransportMemory.watch(client, thread, memory);
+        ClientMemory.ConnectionUsage share = TransportMemory.watch(client, thread, memory);
         Attributes.Builder attributes =
                 Attributes.newBuilder()
                         .set(Grpc.TRANSPORT_ATTR_REMOTE_ADDR, client.remoteAddress())

@@ -13,7 +13,7 @@ import io.grpc.ServerMethodDefinition;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
 import io.netty.channel.EventLoop;
-import io.taffrail.api.Parts;
+import io.taffrail.api.MessageParts;
 import io.taffrail.broker.transport.connection.ConnectionLifetimes;
 import io.taffrail.broker.transport.connection.InternalErrors;
 import io.taffrail.broker.transport.stream.StreamThread;
@@ -91,7 +91,7 @@ final class LocalCall<Q, R, S, T> extends ClientCall<Q, R> {
 
     private void begin(Listener<R> listener, Metadata headers) {
         caller = listener;
-        Parts.forbid(headers); // they would only add a copy
+        MessageParts.forbid(headers); // they would only add a copy
         if (method.getType() != MethodDescriptor.MethodType.UNARY) {
             attributes = limits.lifetimes().transportReady(attributes);
         }
@@ -237,7 +237,7 @@ final class LocalCall<Q, R, S, T> extends ClientCall<Q, R> {
 
         @Override
         public void sendHeaders(Metadata headers) {
-            Parts.forbid(headers);
+            MessageParts.forbid(headers);
             toCaller(() -> caller.onHeaders(headers));
         }
 

@@ -12,15 +12,15 @@ import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.taffrail.api.Parts;
-import io.taffrail.broker.transport.connection.CallEnd;
+import io.taffrail.api.MessageParts;
+import io.taffrail.broker.transport.connection.CallCloser;
 import io.taffrail.broker.transport.stream.ReceiveBuffers;
 import java.util.Optional;
 
 /**
  * Guard that ends calls with an invalid request: INVALID_ARGUMENT if it cannot be parsed, and
  * REQUEST_TOO_LARGE if it is too large. gRPC alone would answer the first with UNKNOWN and log a
- * stack trace, as for a bug of the server. For the second, see {@link RequestSize}.
+ * stack trace, as for a bug of the server. For the second, see {@link RequestSizeLimit}.
  */
 final class MalformedRequests {
     private MalformedRequests() {}
@@ -50,11 +50,11 @@ final class MalformedRequests {
             ServerMethodDefinition<Q, R> definition, int maxBytes, ReceiveBuffers buffers) {
         MethodDescriptor<Q, R> method = definition.getMethodDescriptor();
         ServerCallHandler<Q, R> handler = definition.getServerCallHandler();
-        ServerCallHandler<Received<Q>, R> guard =
+        ServerCallHandler<RequestParseResult<Q>, R> guard =
                 (call, headers) -> {
                     GuardedCall<Q, R> guarded = new GuardedCall<>(call, method, maxBytes);
-                    RequestSize.ofCurrentCall()
-                            .refuseWith(() -> guarded.refuse(RequestSize.exceeded(maxBytes)));
+                    RequestSizeLimit.ofCurrentCall()
+                            .refuseWith(() -> guarded.refuse(RequestSizeLimit.exceeded(maxBytes)));
                     return new GuardedListener<>(handler.startCall(guarded, headers), guarded);
                 };
         return ServerMethodDefinition.create(
@@ -71,18 +71,21 @@ final class MalformedRequests {
      * the call.
      */
     private static final class GuardedCall<Q, R> extends ServerCall<Q, R> {
-        private final ServerCall<Received<Q>, R> call;
+        private final ServerCall<RequestParseResult<Q>, R> call;
         private final MethodDescriptor<Q, R> method;
-        private final RequestSize size = RequestSize.ofCurrentCall();
+        private final RequestSizeLimit size = RequestSizeLimit.ofCurrentCall();
         private final int maxBytes;
-        private final Optional<RequestParts<Q>> parts;
+        private final Optional<RequestSplitter<Q>> parts;
         private volatile boolean refused;
 
-        GuardedCall(ServerCall<Received<Q>, R> call, MethodDescriptor<Q, R> method, int maxBytes) {
+        GuardedCall(
+                ServerCall<RequestParseResult<Q>, R> call,
+                MethodDescriptor<Q, R> method,
+                int maxBytes) {
             this.maxBytes = maxBytes;
             this.parts =
-                    RequestParts.areTakenBy(method)
-                            ? Optional.of(new RequestParts<>(call))
+                    RequestSplitter.areTakenBy(method)
+                            ? Optional.of(new RequestSplitter<>(call))
                             : Optional.empty();
             this.call = call;
             this.method = method;
@@ -91,7 +94,7 @@ final class MalformedRequests {
         synchronized void refuse(StatusRuntimeException answer) {
             refused = true;
             size.onEnd(false);
-            CallEnd.with(call, answer);
+            CallCloser.with(call, answer);
         }
 
         @Override
@@ -103,7 +106,7 @@ final class MalformedRequests {
         public synchronized void sendHeaders(Metadata headers) {
             if (!refused) {
                 if (parts.isPresent()) {
-                    Parts.allow(headers, Math.min(Parts.MAX_BYTES, maxBytes));
+                    MessageParts.allow(headers, Math.min(MessageParts.MAX_BYTES, maxBytes));
                 }
                 call.sendHeaders(headers);
             }
@@ -170,7 +173,8 @@ final class MalformedRequests {
         }
     }
 
-    private static final class GuardedListener<Q> extends ServerCall.Listener<Received<Q>> {
+    private static final class GuardedListener<Q>
+            extends ServerCall.Listener<RequestParseResult<Q>> {
         private final ServerCall.Listener<Q> listener;
         private final GuardedCall<Q, ?> call;
         private boolean cancelled;
@@ -182,11 +186,11 @@ final class MalformedRequests {
         }
 
         @Override
-        public void onMessage(Received<Q> received) {
+        public void onMessage(RequestParseResult<Q> received) {
             call.parts.ifPresentOrElse(parts -> parts.onMessage(received), () -> deliver(received));
         }
 
-        private void deliver(Received<Q> received) {
+        private void deliver(RequestParseResult<Q> received) {
             if (call.refused) {
                 return;
             }
@@ -214,7 +218,7 @@ final class MalformedRequests {
         }
 
         private void cancel() {
-            call.parts.ifPresent(RequestParts::release);
+            call.parts.ifPresent(RequestSplitter::release);
             if (!cancelled) {
                 cancelled = true;
                 listener.onCancel();
@@ -231,7 +235,7 @@ final class MalformedRequests {
         @Override
         public void onComplete() {
             call.size.onEnd(false);
-            call.parts.ifPresent(RequestParts::release);
+            call.parts.ifPresent(RequestSplitter::release);
             if (call.refused) {
                 cancel();
             } else {

@@ -6,7 +6,7 @@ import io.grpc.MethodDescriptor;
 import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
-import io.taffrail.api.Parts;
+import io.taffrail.api.MessageParts;
 import io.taffrail.api.ProduceFrame;
 import io.taffrail.api.ReceivedMessage;
 import io.taffrail.api.SplitRequest;
@@ -21,10 +21,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Marshaller that reads like that of its method, but keeps the limits of {@link RequestSize}, and
- * returns errors instead of throwing them. The records of Produce stay off the heap. Thread-safe.
+ * Marshaller that reads like that of its method, but keeps the limits of {@link RequestSizeLimit},
+ * and returns errors instead of throwing them. The records of Produce stay off the heap.
+ * Thread-safe.
  */
-final class RequestMarshaller<Q> implements Marshaller<Received<Q>> {
+final class RequestMarshaller<Q> implements Marshaller<RequestParseResult<Q>> {
     private final MethodDescriptor<Q, ?> method;
     private final ReceiveBuffers buffers;
     private final boolean takesParts;
@@ -33,18 +34,18 @@ final class RequestMarshaller<Q> implements Marshaller<Received<Q>> {
     RequestMarshaller(MethodDescriptor<Q, ?> method, ReceiveBuffers buffers) {
         this.method = method;
         this.buffers = buffers;
-        this.takesParts = RequestParts.areTakenBy(method);
+        this.takesParts = RequestSplitter.areTakenBy(method);
         this.isProduce = method.getFullMethodName().equals(ProduceFrame.METHOD.getFullMethodName());
     }
 
     @Override
-    public InputStream stream(Received<Q> value) {
+    public InputStream stream(RequestParseResult<Q> value) {
         return method.streamRequest(value.orRefuse());
     }
 
     @Override
-    public Received<Q> parse(InputStream stream) {
-        RequestSize size = RequestSize.ofCurrentCall();
+    public RequestParseResult<Q> parse(InputStream stream) {
+        RequestSizeLimit size = RequestSizeLimit.ofCurrentCall();
         try {
             InputStream limited = size.limited(stream);
             Optional<SplitRequest> local = ProduceFrame.splitOf(limited);
@@ -70,22 +71,22 @@ final class RequestMarshaller<Q> implements Marshaller<Received<Q>> {
         }
     }
 
-    private Received<Q> merged(Lent lent, RequestSize size) {
+    private RequestParseResult<Q> merged(Lent lent, RequestSizeLimit size) {
         int bytes = lent.message().size();
-        if (bytes > Parts.MAX_BYTES) {
-            return new Received.Refused<>(
+        if (bytes > MessageParts.MAX_BYTES) {
+            return new RequestParseResult.Refused<>(
                     StatusTranslator.toException(
                             LogFailure.invalidArgument(
                                     "parts",
                                     "must not exceed the "
-                                            + Parts.MAX_BYTES
+                                            + MessageParts.MAX_BYTES
                                             + " bytes of the header taffrail-parts")));
         }
         List<ReceivedMessage> parts = lent.message().partViews();
         Loan loan = lent.loan().share();
-        return new Received.Merged<>(
+        return new RequestParseResult.Merged<>(
                 Iterators.transform(parts.iterator(), part -> parseView(part, loan, size)),
-                bytes + (long) RequestParts.PART_BYTES * parts.size(),
+                bytes + (long) RequestSplitter.PART_BYTES * parts.size(),
                 loan);
     }
 
@@ -93,7 +94,8 @@ final class RequestMarshaller<Q> implements Marshaller<Received<Q>> {
      * Parses a request that shares its memory. The result keeps at most a loan, and never a larger
      * array alive, because its receiver counts only its size.
      */
-    private Received<Q> parseView(ReceivedMessage view, Loan loan, RequestSize size) {
+    private RequestParseResult<Q> parseView(
+            ReceivedMessage view, Loan loan, RequestSizeLimit size) {
         try {
             Optional<SplitRequest> split = loan.isNone() ? Optional.empty() : SplitRequest.of(view);
             return split.isPresent()
@@ -104,21 +106,22 @@ final class RequestMarshaller<Q> implements Marshaller<Received<Q>> {
         }
     }
 
-    private Received<Q> parseSplit(SplitRequest request, Loan loan, RequestSize size) {
+    private RequestParseResult<Q> parseSplit(
+            SplitRequest request, Loan loan, RequestSizeLimit size) {
         size.admit(request.fields(), method);
-        return new Received.Parsed<>(
+        return new RequestParseResult.Parsed<>(
                 method.parseRequest(new SplitRequestStream(request, loan.share())));
     }
 
-    private Received<Q> parseWhole(ReceivedMessage request, RequestSize size) {
+    private RequestParseResult<Q> parseWhole(ReceivedMessage request, RequestSizeLimit size) {
         size.admit(request, method);
-        return new Received.Parsed<>(method.parseRequest(request.asStream()));
+        return new RequestParseResult.Parsed<>(method.parseRequest(request.asStream()));
     }
 
-    private Received<Q> refused(StatusRuntimeException e) {
-        return new Received.Refused<>(
+    private RequestParseResult<Q> refused(StatusRuntimeException e) {
+        return new RequestParseResult.Refused<>(
                 e.getStatus().getCode() == Status.Code.RESOURCE_EXHAUSTED
                         ? e
-                        : Received.MALFORMED.asRuntimeException());
+                        : RequestParseResult.MALFORMED.asRuntimeException());
     }
 }

@@ -7,7 +7,7 @@ import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
-import io.taffrail.broker.transport.connection.CallEnd;
+import io.taffrail.broker.transport.connection.CallCloser;
 import io.taffrail.broker.transport.connection.InternalErrors;
 import java.util.concurrent.atomic.AtomicBoolean;
 
@@ -37,7 +37,7 @@ final class UncaughtExceptions implements ServerInterceptor {
         }
 
         void fail(RuntimeException thrown) {
-            CallEnd.with(
+            CallCloser.with(
                     this,
                     InternalErrors.toStatus(thrown, getMethodDescriptor().getFullMethodName()));
         }

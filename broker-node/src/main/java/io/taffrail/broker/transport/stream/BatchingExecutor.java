@@ -18,8 +18,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 
 /**
  * Executor for short tasks that may hang on a disk, such as appends. A thread runs the tasks that
- * wait as one batch, whose {@link HandOvers} it does together. If a task of the batch hangs, the
- * timer does those of the tasks before it, and starts another thread for the tasks behind it.
+ * wait as one batch, whose {@link DeferredWakeups} it does together. If a task of the batch hangs,
+ * the timer does those of the tasks before it, and starts another thread for the tasks behind it.
  * Thread-safe.
  */
 public final class BatchingExecutor implements Executor {
@@ -48,7 +48,7 @@ public final class BatchingExecutor implements Executor {
     private final Queue<Runnable> waiting = new ConcurrentLinkedQueue<>();
     private final Queue<Runnable> reads = new ConcurrentLinkedQueue<>();
     private final AtomicInteger taken = new AtomicInteger();
-    private final Set<HandOvers> running = ConcurrentHashMap.newKeySet();
+    private final Set<DeferredWakeups> running = ConcurrentHashMap.newKeySet();
     private final AtomicBoolean starting = new AtomicBoolean(); // a batch waits for its thread
     private final AtomicBoolean watched = new AtomicBoolean();
     private final Runnable start = this::start;
@@ -73,12 +73,12 @@ public final class BatchingExecutor implements Executor {
     /**
      * Returns an executor for long tasks that a batch causes, such as an fsync. The batch's own
      * thread runs the first one after its hand-overs, which saves a wake-up. All others go to
-     * {@code threads}. Each runs {@linkplain HandOvers#together together}.
+     * {@code threads}. Each runs {@linkplain DeferredWakeups#together together}.
      */
     public static Executor afterBatch(Executor threads) {
         return task ->
-                HandOvers.submit(() -> {
-                    Runnable whole = () -> HandOvers.together(task);
+                DeferredWakeups.submit(() -> {
+                    Runnable whole = () -> DeferredWakeups.together(task);
                     List<Runnable> sequel = SEQUEL.get();
                     if (sequel != null && sequel.isEmpty()) {
                         sequel.add(whole);
@@ -91,7 +91,7 @@ public final class BatchingExecutor implements Executor {
     @Override
     public void execute(Runnable task) {
         (task instanceof Read ? reads : waiting).add(task);
-        HandOvers.submit(start);
+        DeferredWakeups.submit(start);
     }
 
     private boolean hasWork() {
@@ -126,7 +126,7 @@ public final class BatchingExecutor implements Executor {
             startUnlessStopped(); // so a backlog gets one more thread with each batch
         }
         List<Runnable> sequel = new ArrayList<>(1);
-        HandOvers handOvers = new HandOvers();
+        DeferredWakeups handOvers = new DeferredWakeups();
         running.add(handOvers);
         ranSinceLook = true;
         SEQUEL.set(sequel);
@@ -143,7 +143,7 @@ public final class BatchingExecutor implements Executor {
     }
 
     private void startUnlessStopped() {
-        HandOvers.run(start);
+        DeferredWakeups.run(start);
     }
 
     private void runFrom(Runnable first) {
@@ -170,7 +170,7 @@ public final class BatchingExecutor implements Executor {
         boolean active = ranSinceLook;
         ranSinceLook = false;
         watched.set(false);
-        running.forEach(HandOvers::release);
+        running.forEach(DeferredWakeups::release);
         behind = hasWork(); // further tasks may hang
         startUnlessStopped();
         if (active || !running.isEmpty()) {

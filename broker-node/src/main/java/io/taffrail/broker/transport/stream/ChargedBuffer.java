@@ -10,9 +10,9 @@ import io.netty.buffer.UnpooledDirectByteBuf;
  */
 final class ChargedBuffer extends UnpooledDirectByteBuf {
     private final ByteBuf owned;
-    private final ByteBudget.Charge charge;
+    private final ResponseMemoryBudget.Charge charge;
 
-    ChargedBuffer(ByteBuf owned, ByteBudget.Charge charge) {
+    ChargedBuffer(ByteBuf owned, ResponseMemoryBudget.Charge charge) {
         super(
                 owned.alloc(),
                 owned.nioBuffer(owned.readerIndex(), owned.readableBytes()),

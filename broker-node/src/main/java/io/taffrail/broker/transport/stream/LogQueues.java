@@ -33,7 +33,7 @@ public final class LogQueues {
     }
 
     /** Returns the executor for a connection's reads of entries that were just appended. */
-    Executor tailReads(ClientMemory.Holding connection, int limitBytes) {
+    Executor tailReads(ClientMemory.HeldMemory connection, int limitBytes) {
         return tailReads.on(connection.inTailTurns(tailReaders, limitBytes));
     }
 

@@ -4,8 +4,8 @@ package io.taffrail.broker.transport.stream;
 import com.google.rpc.Status;
 import io.grpc.Metadata;
 import io.grpc.ServerCall;
-import io.taffrail.broker.Subscription;
-import io.taffrail.broker.transport.connection.CallEnd;
+import io.taffrail.broker.ListenerRegistration;
+import io.taffrail.broker.transport.connection.CallCloser;
 import io.taffrail.broker.transport.connection.ClientMemory;
 import io.taffrail.broker.transport.connection.StreamLifetime;
 import io.taffrail.model.LogFailure;
@@ -27,10 +27,10 @@ public final class ServerStream<Q, R> {
     private final ServerCall<Q, R> call;
     private final StreamThread thread;
     private final ScheduledExecutorService timer;
-    private final ClientMemory.Holding memory;
+    private final ClientMemory.HeldMemory memory;
 
     private StreamHandler<Q> handler; // set by serve
-    private Subscription lifetime = () -> {};
+    private ListenerRegistration lifetime = () -> {};
     private Future<?> ticking; // null before startTicking
     private boolean requested = true;
     private boolean proceedQueued;
@@ -160,7 +160,7 @@ public final class ServerStream<Q, R> {
     }
 
     /** Returns the part of its connection's memory that this stream holds. */
-    public ClientMemory.Holding memory() {
+    public ClientMemory.HeldMemory memory() {
         return memory;
     }
 
@@ -269,7 +269,7 @@ public final class ServerStream<Q, R> {
             release();
         } finally {
             if (!call.isCancelled()) {
-                CallEnd.with(call, why);
+                CallCloser.with(call, why);
             }
         }
     }

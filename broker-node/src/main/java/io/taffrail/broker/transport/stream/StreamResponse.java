@@ -5,7 +5,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.CodedOutputStream;
 import com.google.protobuf.MessageLite;
 import io.netty.buffer.ByteBuf;
-import io.taffrail.api.Parts;
+import io.taffrail.api.MessageParts;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.util.Collections;
@@ -22,12 +22,13 @@ public final class StreamResponse implements AutoCloseable {
 
     private final MessageLite header;
     private ByteBuf entries; // null if there are none, or they were handed over
-    private ByteBudget.Charge charge; // null if there is none, or it was handed over
+    private ResponseMemoryBudget.Charge charge; // null if there is none, or it was handed over
 
     // Unlike List.of(), this list allocates no iterators.
     private List<StreamResponse> parts = Collections.emptyList();
 
-    private StreamResponse(MessageLite header, ByteBuf entries, ByteBudget.Charge charge) {
+    private StreamResponse(
+            MessageLite header, ByteBuf entries, ResponseMemoryBudget.Charge charge) {
         this.header = header;
         this.entries = entries;
         this.charge = charge;
@@ -39,16 +40,17 @@ public final class StreamResponse implements AutoCloseable {
     }
 
     /** Creates a response whose batches, if any, are inside the message. */
-    public static StreamResponse of(MessageLite message, ByteBudget.Charge charge) {
+    public static StreamResponse of(MessageLite message, ResponseMemoryBudget.Charge charge) {
         return new StreamResponse(message, null, charge);
     }
 
     /** Creates a response with entries, and takes ownership of them. */
-    public static StreamResponse of(MessageLite header, ByteBuf entries, ByteBudget.Charge charge) {
+    public static StreamResponse of(
+            MessageLite header, ByteBuf entries, ResponseMemoryBudget.Charge charge) {
         return new StreamResponse(header, entries, charge);
     }
 
-    /** Creates a response that consists of {@link Parts}, and takes ownership of them. */
+    /** Creates a response that consists of {@link MessageParts}, and takes ownership of them. */
     static StreamResponse ofParts(List<StreamResponse> parts) {
         StreamResponse merged = of(parts.get(0).header.getDefaultInstanceForType());
         merged.parts = parts;
@@ -90,7 +92,7 @@ public final class StreamResponse implements AutoCloseable {
     public int serializedBytes() {
         int bytes = header.getSerializedSize() + entryBytes();
         for (StreamResponse part : parts) {
-            bytes += Parts.bytesAsPart(part.serializedBytes());
+            bytes += MessageParts.bytesAsPart(part.serializedBytes());
         }
         return bytes;
     }
@@ -109,7 +111,7 @@ public final class StreamResponse implements AutoCloseable {
     private void copyParts(OutputStream target) throws IOException {
         CodedOutputStream fields = CodedOutputStream.newInstance(target, USUAL_HEADER_BYTES);
         for (StreamResponse part : parts) {
-            Parts.writePrefix(part.serializedBytes(), fields);
+            MessageParts.writePrefix(part.serializedBytes(), fields);
             part.header.writeTo(fields);
             fields.flush(); // does not flush the target
             part.copyContent(target);
@@ -162,7 +164,7 @@ public final class StreamResponse implements AutoCloseable {
      * Passes on the charges that were not handed over with the entries. They then belong to bytes
      * that gRPC has copied and still holds. The receiver must release them.
      */
-    void takeCharges(Consumer<ByteBudget.Charge> receiver) {
+    void takeCharges(Consumer<ResponseMemoryBudget.Charge> receiver) {
         parts.forEach(part -> part.takeCharges(receiver));
         if (charge != null) {
             receiver.accept(charge);
@@ -182,6 +184,6 @@ public final class StreamResponse implements AutoCloseable {
     public void close() {
         releaseEntries();
         parts.forEach(StreamResponse::close);
-        takeCharges(ByteBudget.Charge::release);
+        takeCharges(ResponseMemoryBudget.Charge::release);
     }
 }

@@ -71,7 +71,7 @@ public final class StreamThread implements Executor {
      */
     public void run(Runnable task) {
         if (loop != null && loop.inEventLoop()) {
-            HandOvers.together(task);
+            DeferredWakeups.together(task);
         } else {
             execute(task);
         }
@@ -82,7 +82,7 @@ public final class StreamThread implements Executor {
     public void execute(Runnable task) {
         tasks.add(task);
         if (!scheduled.get()) {
-            HandOvers.submit(scheduling);
+            DeferredWakeups.submit(scheduling);
         }
     }
 
@@ -99,7 +99,7 @@ public final class StreamThread implements Executor {
         try {
             executor.execute(() -> {
                 if (due.compareAndSet(true, false) || scheduled.compareAndSet(false, true)) {
-                    HandOvers.together(this::runAll);
+                    DeferredWakeups.together(this::runAll);
                 }
             });
         } catch (RejectedExecutionException e) {

@@ -142,15 +142,15 @@ class ClusterQueriesTest {
     @Test
     void reportsWhichNodesAreSafeToRemove() {
         BrokerEntry broker = SampleCluster.broker(2);
-        assertThat(Removal.obstacle(broker, 0, false))
+        assertThat(NodeRemovalCheck.obstacle(broker, 0, false))
                 .isEqualTo("it may get replicas of new topics");
-        assertThat(Removal.obstacle(broker, 12, true))
+        assertThat(NodeRemovalCheck.obstacle(broker, 12, true))
                 .isEqualTo("it holds 12 replicas, and it is a controller");
         BrokerEntry emptied = broker.withDecommissioning(true);
-        assertThat(Removal.obstacle(emptied, 1, false)).isEqualTo("it holds 1 replica");
-        assertThat(Removal.obstacle(emptied, 0, true)).isEqualTo("it is a controller");
-        assertThat(Removal.obstacle(emptied, 0, false)).isEmpty();
-        assertThat(Removal.obstacle(broker.withFenced(true), 0, false)).isEmpty();
+        assertThat(NodeRemovalCheck.obstacle(emptied, 1, false)).isEqualTo("it holds 1 replica");
+        assertThat(NodeRemovalCheck.obstacle(emptied, 0, true)).isEqualTo("it is a controller");
+        assertThat(NodeRemovalCheck.obstacle(emptied, 0, false)).isEmpty();
+        assertThat(NodeRemovalCheck.obstacle(broker.withFenced(true), 0, false)).isEmpty();
 
         assertThat(
                         admin.describeCluster(DescribeClusterRequest.getDefaultInstance())

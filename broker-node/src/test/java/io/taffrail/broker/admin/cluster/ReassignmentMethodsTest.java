@@ -143,7 +143,7 @@ class ReassignmentMethodsTest {
                         10,
                         90,
                         CompletableFuture.completedFuture(null))
-                .with(1_000, new LeaderState.Standing(3, 40, 2_000_000), 600);
+                .with(1_000, new LeaderState.FollowerPosition(3, 40, 2_000_000), 600);
     }
 
     private static PartitionRef ref(int partition) {

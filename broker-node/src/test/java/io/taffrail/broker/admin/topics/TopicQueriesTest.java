@@ -18,7 +18,7 @@ import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.testing.ApiFixture;
 import io.taffrail.broker.testing.Failures;
 import io.taffrail.broker.testing.SampleCluster;
-import io.taffrail.broker.transport.connection.Page;
+import io.taffrail.broker.transport.connection.ListPage;
 import io.taffrail.model.LogError;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.MetadataChange.BrokerChanged;
@@ -103,7 +103,7 @@ class TopicQueriesTest {
                                 admin.listTopics(
                                         ListTopicsRequest.newBuilder().setPageSize(-1).build())))
                 .isEqualTo("page_size");
-        for (String token : List.of("%", Page.tokenAfter("x"), Page.tokenAfter("-5"))) {
+        for (String token : List.of("%", ListPage.tokenAfter("x"), ListPage.tokenAfter("-5"))) {
             assertThat(
                             Failures.blamedField(() ->
                                     admin.describeTopic(

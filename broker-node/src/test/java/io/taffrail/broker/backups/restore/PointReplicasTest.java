@@ -32,7 +32,7 @@ class PointReplicasTest {
                     .addPartitions(BackupPartition.getDefaultInstance());
 
     private PointTopic planned() {
-        return new PointPlan(
+        return new RecoveryPointRestorePlan(
                         BackupIndex.newBuilder()
                                 .setName(BackupTranslator.toProto(POINT))
                                 .putTopicDefaults(MIN_ISR, "2")

@@ -10,7 +10,7 @@ import io.taffrail.api.internal.v1.BackupIndex;
 import io.taffrail.api.internal.v1.BackupTopic;
 import io.taffrail.api.internal.v1.PointRestoreMode;
 import io.taffrail.api.internal.v1.PointTopic;
-import io.taffrail.model.Downtime;
+import io.taffrail.model.LogDowntime;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.tier.BackupPoint;
@@ -42,7 +42,7 @@ class PointRetentionTest {
                         .putTopicDefaults("retention.ms", "1000")
                         .addTopics(topic)
                         .build();
-        return new PointPlan(
+        return new RecoveryPointRestorePlan(
                         index,
                         index.getTopicsList(),
                         PointRestoreMode.POINT_RESTORE_MODE_TAKE_OVER,
@@ -58,7 +58,7 @@ class PointRetentionTest {
 
     @Test
     void theTimeSinceThePointCountsOnlyAfterOneRetention() {
-        Downtime downtime = DowntimeTranslator.toModel(restored().getRestoreDowntime());
+        LogDowntime downtime = DowntimeTranslator.toModel(restored().getRestoreDowntime());
         long weekMs = WEEK.toMillis();
 
         assertThat(downtime.leaveOut(RESTORE_MS, WEEK)).isEqualTo(POINT_MS);

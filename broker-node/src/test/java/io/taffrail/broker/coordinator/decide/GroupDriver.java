@@ -3,25 +3,25 @@ package io.taffrail.broker.coordinator.decide;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorMemoryBudget;
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
+import io.taffrail.broker.coordinator.state.CoordinatorResult;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Decision;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.DecisionTime;
 import io.taffrail.broker.coordinator.state.GroupEntry;
+import io.taffrail.broker.coordinator.state.GroupHeapSizes;
 import io.taffrail.broker.coordinator.state.GroupLimits;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
 import io.taffrail.broker.coordinator.state.GroupRecord;
 import io.taffrail.broker.coordinator.state.GroupStart;
 import io.taffrail.broker.coordinator.state.GroupTable;
 import io.taffrail.broker.coordinator.state.GroupTimeouts;
-import io.taffrail.broker.coordinator.state.Message;
-import io.taffrail.broker.coordinator.state.Moment;
+import io.taffrail.broker.coordinator.state.MemberJoinOptions;
+import io.taffrail.broker.coordinator.state.MemberMessage;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Progress;
-import io.taffrail.broker.coordinator.state.Reply;
-import io.taffrail.broker.coordinator.state.Room;
-import io.taffrail.broker.coordinator.state.Sizes;
 import io.taffrail.broker.coordinator.state.StartQuery;
-import io.taffrail.broker.coordinator.state.Terms;
-import io.taffrail.broker.groups.decide.Expiry;
+import io.taffrail.broker.groups.decide.OffsetExpiryDecisions;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
@@ -58,7 +58,7 @@ public final class GroupDriver {
     /** Stream of a member, with everything that the member has received. */
     public static final class Connection {
         public final long stream;
-        public final Map<PartitionId, Progress> owned = new TreeMap<>();
+        public final Map<PartitionId, GroupPartitionPosition> owned = new TreeMap<>();
         public final Set<PartitionId> revoked = new TreeSet<>();
         public Optional<String> joined = Optional.empty();
         public boolean ended;
@@ -69,23 +69,24 @@ public final class GroupDriver {
             this.stream = stream;
         }
 
-        public Progress progress(PartitionId partition, long offset) {
-            return new Progress("", partition, owned.get(partition).grant(), at(offset), "");
+        public GroupPartitionPosition progress(PartitionId partition, long offset) {
+            return new GroupPartitionPosition(
+                    "", partition, owned.get(partition).grant(), at(offset), "");
         }
 
-        public List<Progress> list() {
+        public List<GroupPartitionPosition> list() {
             return List.copyOf(owned.values());
         }
 
-        private void receive(Message.Changed changes) {
+        private void receive(MemberMessage.Changed changes) {
             joined = joined.or(changes::joined);
             changes.lost().forEach(this::lose);
             changes.revoked().forEach(revocation -> revoked.add(revocation.partition()));
             changes.assigned().forEach(grant -> owned.put(grant.partition(), grant));
         }
 
-        private void lose(Progress lost) {
-            Progress present = owned.get(lost.partition());
+        private void lose(GroupPartitionPosition lost) {
+            GroupPartitionPosition present = owned.get(lost.partition());
             if (present != null && present.grant() == lost.grant()) {
                 owned.remove(lost.partition());
                 revoked.remove(lost.partition());
@@ -101,10 +102,11 @@ public final class GroupDriver {
     /** Start of all logs. At first, retention has passed every position. */
     public OptionalLong logStart = OptionalLong.of(Long.MAX_VALUE);
 
-    public Room room = new Room(new GroupLimits(Long.MAX_VALUE), 0, 0, 0);
+    public CoordinatorMemoryBudget room =
+            new CoordinatorMemoryBudget(new GroupLimits(Long.MAX_VALUE), 0, 0, 0);
     public long wallMs = 1_000_000_000_000L;
     public CoordinatorState state;
-    public Decision last;
+    public CoordinatorResult last;
     public long nowMs;
     private MetadataImage image = MetadataImage.EMPTY;
     private final Map<Long, Connection> connections = new HashMap<>();
@@ -123,8 +125,8 @@ public final class GroupDriver {
         return new LogPosition(offset, OptionalInt.of(leaderEpoch));
     }
 
-    private Moment moment() {
-        return new Moment(nowMs, wallMs + nowMs, OptionalLong.of(wallMs + nowMs));
+    private DecisionTime moment() {
+        return new DecisionTime(nowMs, wallMs + nowMs, OptionalLong.of(wallMs + nowMs));
     }
 
     // Topics
@@ -136,7 +138,7 @@ public final class GroupDriver {
         for (MetadataChange change : TestImages.topic(name, id, partitions, 1)) {
             image = image.apply(change);
         }
-        decide(new Event.MetadataChanged(image, true));
+        decide(new CoordinatorEvent.MetadataChanged(image, true));
         return id;
     }
 
@@ -155,12 +157,12 @@ public final class GroupDriver {
 
     public void change(MetadataChange change) {
         image = image.apply(change);
-        decide(new Event.MetadataChanged(image, false));
+        decide(new CoordinatorEvent.MetadataChanged(image, false));
     }
 
     public void deleteTopic(TopicId id) {
         image = image.apply(new MetadataChange.TopicDeleted(id));
-        decide(new Event.MetadataChanged(image, true));
+        decide(new CoordinatorEvent.MetadataChanged(image, true));
     }
 
     // Members
@@ -169,20 +171,22 @@ public final class GroupDriver {
         return join(memberId, terms(GroupStart.EARLIEST, topics), List.of());
     }
 
-    public Connection join(String memberId, Terms terms, List<Progress> owned) {
+    public Connection join(
+            String memberId, MemberJoinOptions terms, List<GroupPartitionPosition> owned) {
         Connection connection = new Connection(++streams);
         connections.put(connection.stream, connection);
         owned.forEach(partition -> connection.owned.put(partition.partition(), partition));
-        decide(new Event.Opened(connection.stream, GROUP, memberId, terms, owned));
+        decide(new CoordinatorEvent.Opened(connection.stream, GROUP, memberId, terms, owned));
         return connection;
     }
 
-    public static Terms terms(GroupStart start, String... topics) {
+    public static MemberJoinOptions terms(GroupStart start, String... topics) {
         return terms(Optional.empty(), start, topics);
     }
 
-    public static Terms terms(Optional<String> principal, GroupStart start, String... topics) {
-        return new Terms(
+    public static MemberJoinOptions terms(
+            Optional<String> principal, GroupStart start, String... topics) {
+        return new MemberJoinOptions(
                 new TreeSet<>(Set.of(topics)),
                 REJOIN_MS,
                 RELEASE_MS,
@@ -195,43 +199,44 @@ public final class GroupDriver {
 
     /** Releases the partitions that a member was asked to release, all at one position. */
     public void releaseRevoked(Connection member, long offset) {
-        List<Progress> released = new ArrayList<>();
+        List<GroupPartitionPosition> released = new ArrayList<>();
         for (PartitionId partition : member.revoked) {
             released.add(member.progress(partition, offset));
             member.owned.remove(partition);
         }
         member.revoked.clear();
-        decide(new Event.Heard(member.stream, released, false));
+        decide(new CoordinatorEvent.Heard(member.stream, released, false));
     }
 
     public void leave(Connection member) {
-        decide(new Event.Heard(member.stream, List.of(), true));
+        decide(new CoordinatorEvent.Heard(member.stream, List.of(), true));
     }
 
     /** Ends a connection, as that of a killed process does. */
     public void disconnect(Connection member) {
         member.answers = false;
-        decide(new Event.Ended(member.stream, false));
+        decide(new CoordinatorEvent.Ended(member.stream, false));
     }
 
     /** Ends a stream whose forwarding broker was lost. */
     public void loseBroker(Connection member) {
         member.answers = false;
-        decide(new Event.Ended(member.stream, true));
+        decide(new CoordinatorEvent.Ended(member.stream, true));
     }
 
     // Clients
 
-    public Optional<LogFailure> commit(Progress progress) {
+    public Optional<LogFailure> commit(GroupPartitionPosition progress) {
         return commit(progress, Optional.empty());
     }
 
-    public Optional<LogFailure> commit(Progress progress, Optional<String> principal) {
-        decide(new Event.Commit(GROUP, List.of(progress), principal));
-        return ((Reply.Committed) last.replies().get(0)).results().get(0);
+    public Optional<LogFailure> commit(
+            GroupPartitionPosition progress, Optional<String> principal) {
+        decide(new CoordinatorEvent.Commit(GROUP, List.of(progress), principal));
+        return ((CoordinatorReply.Committed) last.replies().get(0)).results().get(0);
     }
 
-    public Reply ask(Event event) {
+    public CoordinatorReply ask(CoordinatorEvent event) {
         decide(event);
         return last.replies().get(0);
     }
@@ -247,10 +252,10 @@ public final class GroupDriver {
         for (long endMs = nowMs + ms; nowMs < endMs; ) {
             nowMs += Math.min(STEP_MS, endMs - nowMs);
             long cleanUpMs = state.cleanUpMs();
-            decide(new Event.Tick());
+            decide(new CoordinatorEvent.Tick());
             for (long stream : last.heartbeats()) {
                 if (connections.get(stream).answers) {
-                    decide(new Event.Heard(stream, List.of(), false));
+                    decide(new CoordinatorEvent.Heard(stream, List.of(), false));
                 }
             }
             if (state.cleanUpMs() != cleanUpMs) {
@@ -262,10 +267,10 @@ public final class GroupDriver {
     private void reportLogStarts() {
         Map<PartitionId, Long> starts = new TreeMap<>();
         logStart.ifPresent(offset ->
-                Expiry.overdue(state, moment(), TIMEOUTS, room)
+                OffsetExpiryDecisions.overdue(state, moment(), TIMEOUTS, room)
                         .forEach(partition -> starts.put(partition, offset)));
         if (!starts.isEmpty()) {
-            decide(new Event.LogStarts(starts));
+            decide(new CoordinatorEvent.LogStarts(starts));
         }
     }
 
@@ -286,8 +291,8 @@ public final class GroupDriver {
         state = CoordinatorState.begin(replay(), epoch, image, moment(), TIMEOUTS);
     }
 
-    public void decide(Event... events) {
-        last = Coordinator.decide(state, List.of(events), moment(), TIMEOUTS, room);
+    public void decide(CoordinatorEvent... events) {
+        last = CoordinatorDecisions.decide(state, List.of(events), moment(), TIMEOUTS, room);
         state = last.next();
         log.addAll(last.records());
         assertThat(new HashSet<>(last.records().stream().map(GroupRecord::key).toList()))
@@ -297,10 +302,12 @@ public final class GroupDriver {
                 .isEqualTo(
                         state.rosters().values().stream()
                                         .flatMap(roster -> roster.all().stream())
-                                        .mapToLong(member -> Sizes.ofMember(member.terms()))
+                                        .mapToLong(
+                                                member -> GroupHeapSizes.ofMember(member.terms()))
                                         .sum()
                                 + state.renewals().values().stream()
-                                        .mapToLong(renewal -> Sizes.ofLease(renewal.report()))
+                                        .mapToLong(
+                                                renewal -> GroupHeapSizes.ofLease(renewal.report()))
                                         .sum());
         assertThat(state.renewals().keySet())
                 .containsExactlyInAnyOrderElementsOf(
@@ -308,7 +315,7 @@ public final class GroupDriver {
                                 .filter(id ->
                                         state.group(id).flatMap(GroupEntry::lease).isPresent())
                                 .toList());
-        Decision decision = last;
+        CoordinatorResult decision = last;
         decision.messages().forEach(this::deliver);
         openQueries.addAll(decision.queries());
         if (leadersAnswer && !openQueries.isEmpty()) {
@@ -325,7 +332,7 @@ public final class GroupDriver {
             Map<Integer, Optional<LogPosition>> found = new HashMap<>();
             query.partitions()
                     .forEach(partition -> found.put(partition, Optional.of(at(startOffset))));
-            decide(new Event.StartsFound(query, found));
+            decide(new CoordinatorEvent.StartsFound(query, found));
         }
     }
 
@@ -333,16 +340,16 @@ public final class GroupDriver {
     public void leadersAreSilent() {
         List<StartQuery> queries = List.copyOf(openQueries);
         openQueries.clear();
-        queries.forEach(query -> decide(new Event.StartsFound(query, Map.of())));
+        queries.forEach(query -> decide(new CoordinatorEvent.StartsFound(query, Map.of())));
     }
 
-    private void deliver(Message message) {
+    private void deliver(MemberMessage message) {
         Connection connection = connections.get(message.stream());
-        if (message instanceof Message.Changed changes) {
+        if (message instanceof MemberMessage.Changed changes) {
             connection.receive(changes);
         } else {
             connection.ended = true;
-            connection.endedBecause = ((Message.End) message).why();
+            connection.endedBecause = ((MemberMessage.End) message).why();
         }
     }
 

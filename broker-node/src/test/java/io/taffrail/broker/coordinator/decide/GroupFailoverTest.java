@@ -7,13 +7,13 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.coordinator.decide.GroupDriver.Connection;
 import io.taffrail.broker.coordinator.state.GroupEntry;
-import io.taffrail.broker.coordinator.state.GroupPast;
+import io.taffrail.broker.coordinator.state.GroupHistoryEntry;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
 import io.taffrail.broker.coordinator.state.GroupRecord;
 import io.taffrail.broker.coordinator.state.GroupStart;
 import io.taffrail.broker.coordinator.state.GroupTable;
+import io.taffrail.broker.coordinator.state.MemberJoinOptions;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Progress;
-import io.taffrail.broker.coordinator.state.Terms;
 import io.taffrail.broker.coordinator.state.UnknownFields;
 import io.taffrail.model.LogError;
 import io.taffrail.model.TopicId;
@@ -27,7 +27,7 @@ import org.pcollections.TreePMap;
 
 /** Tests of new coordinators, and of groups that expire (G5, G13). */
 class GroupFailoverTest {
-    private static final Terms TERMS = GroupDriver.terms(GroupStart.EARLIEST, "orders");
+    private static final MemberJoinOptions TERMS = GroupDriver.terms(GroupStart.EARLIEST, "orders");
 
     private final GroupDriver group = new GroupDriver();
     private TopicId orders;
@@ -75,7 +75,7 @@ class GroupFailoverTest {
     void aMemberLosesWhatTheNewCoordinatorDoesNotConfirm() {
         Connection m = group.join("~m", "orders");
         PartitionId first = new PartitionId(orders, 0);
-        Progress unknown = new Progress("orders", first, 77, at(0), "");
+        GroupPartitionPosition unknown = new GroupPartitionPosition("orders", first, 77, at(0), "");
         group.failOver();
         Connection again = group.join("~m", TERMS, List.of(unknown));
         assertThat(again.owned).hasSize(4);
@@ -89,9 +89,9 @@ class GroupFailoverTest {
         Connection n = group.join("~n", "orders");
         group.pass(10_000);
         assertThat(n.owned.values())
-                .extracting(Progress::grant)
+                .extracting(GroupPartitionPosition::grant)
                 .doesNotContainAnyElementsOf(
-                        m.owned.values().stream().map(Progress::grant).toList());
+                        m.owned.values().stream().map(GroupPartitionPosition::grant).toList());
     }
 
     @Test
@@ -119,7 +119,8 @@ class GroupFailoverTest {
         group.log.add(new GroupRecord.OfGroup(GROUP, Optional.empty()));
         group.failOver();
         assertThat(group.state.table().recorded(GROUP)).hasSize(4);
-        assertThat(group.commit(new Progress("orders", first, 0, at(1), ""))).isEmpty();
+        assertThat(group.commit(new GroupPartitionPosition("orders", first, 0, at(1), "")))
+                .isEmpty();
         assertThat(group.position(first)).isEqualTo(at(1));
         assertThat(group.state.table().claims(GROUP)).containsOnlyKeys(first);
         assertThat(group.state.table().recorded(GROUP)).containsExactly(first);
@@ -137,7 +138,7 @@ class GroupFailoverTest {
                                         List.of(),
                                         TreePMap.empty(),
                                         Optional.empty(),
-                                        GroupPast.NONE,
+                                        GroupHistoryEntry.NONE,
                                         UnknownFields.NONE))));
         group.failOver();
         assertThat(group.join("~m", "orders").endedBecause.orElseThrow().error())

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.taffrail.broker.coordinator.state.PartitionId;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.group.Assignor;
-import io.taffrail.model.group.Balance;
-import io.taffrail.model.group.Balance.Item;
+import io.taffrail.model.group.BalancedAssignment;
+import io.taffrail.model.group.BalancedAssignment.Item;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -50,7 +50,7 @@ class BalanceTest {
                                 partition.partition(),
                                 Optional.ofNullable(holders.get(partition))
                                         .filter(readers::containsKey))));
-        return Balance.of(readers, items, assignor);
+        return BalancedAssignment.of(readers, items, assignor);
     }
 
     private static Map<String, Integer> counts(Map<PartitionId, String> assignment) {

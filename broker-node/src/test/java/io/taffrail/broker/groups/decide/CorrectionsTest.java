@@ -6,11 +6,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.coordinator.decide.GroupDriver;
 import io.taffrail.broker.coordinator.decide.GroupDriver.Connection;
-import io.taffrail.broker.coordinator.state.Claim;
-import io.taffrail.broker.coordinator.state.Event;
-import io.taffrail.broker.coordinator.state.LogView;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Progress;
+import io.taffrail.broker.coordinator.state.PositionLogView;
 import io.taffrail.model.LogPosition;
 import java.util.List;
 import java.util.Map;
@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 /** Tests of stored positions that do not fit their logs (G16). */
 class CorrectionsTest {
     /** Offsets 2 to 10, all written in epoch 1, of a partition in epoch 3. */
-    private static final LogView LOG = new LogView(2, 10, 3, OptionalInt.of(1), 1);
+    private static final PositionLogView LOG = new PositionLogView(2, 10, 3, OptionalInt.of(1), 1);
 
     private final GroupDriver group = new GroupDriver();
     private final PartitionId orders = new PartitionId(group.topic("orders", 1), 0);
@@ -47,12 +47,17 @@ class CorrectionsTest {
     @Test
     void anAddedEpochDoesNotDisturbAnOwnerThatCommitsOnlyOffsets() {
         Connection m = group.join("~m", "orders");
-        Progress first = m.progress(orders, 5);
+        GroupPartitionPosition first = m.progress(orders, 5);
         assertThat(group.commit(first)).isEmpty();
-        group.decide(new Event.Corrected(GroupDriver.GROUP, orders, at(5), at(5, 1)));
+        group.decide(new CoordinatorEvent.Corrected(GroupDriver.GROUP, orders, at(5), at(5, 1)));
 
-        assertThat(group.commit(new Progress("", orders, first.grant(), at(5), "new"))).isEmpty();
-        Claim claim = group.state.table().claim(GroupDriver.GROUP, orders).orElseThrow();
+        assertThat(
+                        group.commit(
+                                new GroupPartitionPosition(
+                                        "", orders, first.grant(), at(5), "new")))
+                .isEmpty();
+        GroupPartitionEntry claim =
+                group.state.table().claim(GroupDriver.GROUP, orders).orElseThrow();
         assertThat(claim.position()).isEqualTo(at(5, 1));
         assertThat(claim.metadata()).isEqualTo("new");
     }
@@ -60,8 +65,9 @@ class CorrectionsTest {
     @Test
     void aLateCorrectionDoesNotUndoAReset() {
         group.join("~m", "orders");
-        group.decide(new Event.Reset(GroupDriver.GROUP, Map.of(orders, at(3, 1)), false));
-        group.decide(new Event.Corrected(GroupDriver.GROUP, orders, at(5000), at(8)));
+        group.decide(
+                new CoordinatorEvent.Reset(GroupDriver.GROUP, Map.of(orders, at(3, 1)), false));
+        group.decide(new CoordinatorEvent.Corrected(GroupDriver.GROUP, orders, at(5000), at(8)));
         assertThat(group.position(orders)).isEqualTo(at(3, 1));
     }
 }

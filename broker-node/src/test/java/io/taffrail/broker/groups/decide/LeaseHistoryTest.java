@@ -6,11 +6,11 @@ import static io.taffrail.broker.coordinator.decide.GroupDriver.at;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.coordinator.decide.GroupDriver;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
 import io.taffrail.broker.coordinator.state.LeaseReport;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Progress;
-import io.taffrail.broker.coordinator.state.Reply;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.ArrayList;
@@ -74,31 +74,32 @@ class LeaseHistoryTest {
                     .isEqualTo(position);
         }
 
-        private Reply ask(Lease lease, boolean releases) {
+        private CoordinatorReply ask(Lease lease, boolean releases) {
             return group.ask(
-                    new Event.Lease(GROUP, lease.holder(), lease.number(), releases, REPORT));
+                    new CoordinatorEvent.Lease(
+                            GROUP, lease.holder(), lease.number(), releases, REPORT));
         }
 
-        private static LogError error(Reply reply) {
-            return ((Reply.Refused) reply).failure().error();
+        private static LogError error(CoordinatorReply reply) {
+            return ((CoordinatorReply.Refused) reply).failure().error();
         }
 
         void take(String holder) {
-            Reply reply = ask(new Lease(holder, 0), false);
+            CoordinatorReply reply = ask(new Lease(holder, 0), false);
             if (!present.equals(Lease.NONE) && !present.holder().equals(holder)) {
                 assertThat(error(reply)).isEqualTo(LogError.MEMBER_EXISTS);
                 return;
             }
-            present = new Lease(holder, ((Reply.Leased) reply).number());
+            present = new Lease(holder, ((CoordinatorReply.Leased) reply).number());
             assertThat(granted).allMatch(earlier -> earlier.number() < present.number());
             granted.add(0, present);
             renewedMs = group.nowMs;
         }
 
         private void renew(Lease lease) {
-            Reply reply = ask(lease, false);
+            CoordinatorReply reply = ask(lease, false);
             if (lease.equals(present)) {
-                assertThat(reply).isEqualTo(new Reply.Leased(lease.number(), LEASE_MS));
+                assertThat(reply).isEqualTo(new CoordinatorReply.Leased(lease.number(), LEASE_MS));
                 renewedMs = group.nowMs;
             } else {
                 assertThat(error(reply)).isEqualTo(LogError.GRANT_LOST);
@@ -106,7 +107,7 @@ class LeaseHistoryTest {
         }
 
         private void release(Lease lease) {
-            assertThat(ask(lease, true)).isEqualTo(Reply.Leased.NONE);
+            assertThat(ask(lease, true)).isEqualTo(CoordinatorReply.Leased.NONE);
             if (lease.equals(present)) {
                 present = Lease.NONE;
             }
@@ -131,13 +132,14 @@ class LeaseHistoryTest {
         private void commit(Lease lease) {
             long offset = random.nextInt(100);
             boolean rewinds = random.nextBoolean();
-            List<Progress> positions = List.of(new Progress("orders", orders, 0, at(offset), ""));
-            Reply reply =
+            List<GroupPartitionPosition> positions =
+                    List.of(new GroupPartitionPosition("orders", orders, 0, at(offset), ""));
+            CoordinatorReply reply =
                     group.ask(
-                            new Event.Commit(
+                            new CoordinatorEvent.Commit(
                                     GROUP, positions, Optional.empty(), rewinds, lease.number()));
             Optional<LogError> error =
-                    ((Reply.Committed) reply).results().get(0).map(LogFailure::error);
+                    ((CoordinatorReply.Committed) reply).results().get(0).map(LogFailure::error);
             if (lease.equals(present)) {
                 assertThat(error).isEmpty();
                 position = Optional.of(rewinds ? offset : Math.max(offset, position.orElse(0L)));

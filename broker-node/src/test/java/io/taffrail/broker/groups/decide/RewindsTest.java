@@ -7,11 +7,11 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.coordinator.decide.GroupDriver;
 import io.taffrail.broker.coordinator.decide.GroupDriver.Connection;
-import io.taffrail.broker.coordinator.state.Claim;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Progress;
-import io.taffrail.broker.coordinator.state.Reply;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
@@ -25,10 +25,13 @@ class RewindsTest {
     private final PartitionId orders = new PartitionId(group.topic("orders", 1), 0);
 
     private Optional<LogError> rewind(LogPosition to, String metadata) {
-        Progress progress = new Progress("orders", orders, 0, to, metadata);
-        Reply reply =
-                group.ask(new Event.Commit(GROUP, List.of(progress), Optional.empty(), true, 0));
-        return ((Reply.Committed) reply).results().get(0).map(LogFailure::error);
+        GroupPartitionPosition progress =
+                new GroupPartitionPosition("orders", orders, 0, to, metadata);
+        CoordinatorReply reply =
+                group.ask(
+                        new CoordinatorEvent.Commit(
+                                GROUP, List.of(progress), Optional.empty(), true, 0));
+        return ((CoordinatorReply.Committed) reply).results().get(0).map(LogFailure::error);
     }
 
     @Test
@@ -47,7 +50,7 @@ class RewindsTest {
 
         assertThat(rewind(at(5), "second")).isEmpty();
         assertThat(group.position(orders)).isEqualTo(at(5, 1));
-        assertThat(group.state.table().claim(GROUP, orders).map(Claim::metadata))
+        assertThat(group.state.table().claim(GROUP, orders).map(GroupPartitionEntry::metadata))
                 .contains("second");
     }
 

@@ -7,18 +7,18 @@ import io.taffrail.api.v1.DescribeGroupRequest;
 import io.taffrail.api.v1.GroupState;
 import io.taffrail.api.v1.GroupSummary;
 import io.taffrail.api.v1.ListGroupsRequest;
-import io.taffrail.broker.coordinator.decide.Coordinator;
+import io.taffrail.broker.coordinator.decide.CoordinatorDecisions;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorMemoryBudget;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.DecisionTime;
 import io.taffrail.broker.coordinator.state.GroupLimits;
 import io.taffrail.broker.coordinator.state.GroupStart;
 import io.taffrail.broker.coordinator.state.GroupTable;
 import io.taffrail.broker.coordinator.state.GroupTimeouts;
 import io.taffrail.broker.coordinator.state.LeaseReport;
-import io.taffrail.broker.coordinator.state.Moment;
+import io.taffrail.broker.coordinator.state.MemberJoinOptions;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Room;
-import io.taffrail.broker.coordinator.state.Terms;
 import io.taffrail.broker.testing.SampleCluster;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
@@ -49,7 +49,7 @@ class GroupDescriptionsTest {
                         "salaries",
                         1,
                         1);
-        Moment now = new Moment(0, 0, OptionalLong.empty());
+        DecisionTime now = new DecisionTime(0, 0, OptionalLong.empty());
         var owned =
                 List.of(
                         new LeaseReport.Owned("orders", List.of(1, 0)),
@@ -60,13 +60,13 @@ class GroupDescriptionsTest {
                         false,
                         1,
                         List.of(new LeaseReport.Reported("m", "", "", true, owned)));
-        return Coordinator.decide(
+        return CoordinatorDecisions.decide(
                         CoordinatorState.begin(
                                 GroupTable.EMPTY, 1, image, now, GroupTimeouts.DEFAULT),
-                        List.of(new Event.Lease("billing", "gateway", 0, false, report)),
+                        List.of(new CoordinatorEvent.Lease("billing", "gateway", 0, false, report)),
                         now,
                         GroupTimeouts.DEFAULT,
-                        new Room(new GroupLimits(1 << 20), 0, 0, 0))
+                        new CoordinatorMemoryBudget(new GroupLimits(1 << 20), 0, 0, 0))
                 .next();
     }
 
@@ -105,7 +105,8 @@ class GroupDescriptionsTest {
     void aGroupIsNotStableWhileANewMemberWaitsForTheNextAssignment() {
         CoordinatorState alone = after(state, 0, joins(1));
         CoordinatorState joined = after(alone, 1, joins(2));
-        CoordinatorState shared = after(joined, GroupTimeouts.DEFAULT.shareMs(), new Event.Tick());
+        CoordinatorState shared =
+                after(joined, GroupTimeouts.DEFAULT.shareMs(), new CoordinatorEvent.Tick());
 
         assertThat(List.of(alone, joined, shared))
                 .extracting(each ->
@@ -128,16 +129,17 @@ class GroupDescriptionsTest {
         MetadataImage image = state.metadata();
         TopicId orders = SampleCluster.topicId("orders");
         var start = Map.of(new PartitionId(orders, 0), new LogPosition(5, OptionalInt.empty()));
-        CoordinatorState stopped = after(state, 0, new Event.MetadataChanged(image, true));
-        stopped = after(stopped, 0, new Event.Reset("audit", start, false));
+        CoordinatorState stopped =
+                after(state, 0, new CoordinatorEvent.MetadataChanged(image, true));
+        stopped = after(stopped, 0, new CoordinatorEvent.Reset("audit", start, false));
         assertThat(GroupDescriptions.positions(stopped, "audit", any -> true))
                 .extracting(each -> each.getPosition().hasPosition())
                 .containsExactly(true, false);
 
         image = image.apply(new MetadataChange.TopicDeleted(orders));
-        stopped = after(stopped, 0, new Event.MetadataChanged(image, true));
+        stopped = after(stopped, 0, new CoordinatorEvent.MetadataChanged(image, true));
         image = SampleCluster.withTopic(image, "orders", 3, 1);
-        stopped = after(stopped, 0, new Event.MetadataChanged(image, true));
+        stopped = after(stopped, 0, new CoordinatorEvent.MetadataChanged(image, true));
 
         var describe = DescribeGroupRequest.newBuilder().setGroupId("audit").build();
         assertThat(GroupDescriptions.describe(stopped, describe, ALL).getPartitionsList())
@@ -149,9 +151,9 @@ class GroupDescriptionsTest {
                 .contains("audit");
     }
 
-    private static Event joins(long stream) {
-        Terms terms =
-                new Terms(
+    private static CoordinatorEvent joins(long stream) {
+        MemberJoinOptions terms =
+                new MemberJoinOptions(
                         new TreeSet<>(List.of("absent")),
                         500,
                         60_000,
@@ -160,16 +162,17 @@ class GroupDescriptionsTest {
                         "",
                         "",
                         Optional.empty());
-        return new Event.Opened(stream, "readers", "~" + stream, terms, List.of());
+        return new CoordinatorEvent.Opened(stream, "readers", "~" + stream, terms, List.of());
     }
 
-    private static CoordinatorState after(CoordinatorState before, long ms, Event event) {
-        return Coordinator.decide(
+    private static CoordinatorState after(
+            CoordinatorState before, long ms, CoordinatorEvent event) {
+        return CoordinatorDecisions.decide(
                         before,
                         List.of(event),
-                        new Moment(ms, ms, OptionalLong.empty()),
+                        new DecisionTime(ms, ms, OptionalLong.empty()),
                         GroupTimeouts.DEFAULT,
-                        new Room(new GroupLimits(1 << 20), 0, 0, 0))
+                        new CoordinatorMemoryBudget(new GroupLimits(1 << 20), 0, 0, 0))
                 .next();
     }
 }

@@ -4,15 +4,15 @@ package io.taffrail.broker.groups.service;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.coordinator.decide.GroupEntries;
-import io.taffrail.broker.coordinator.state.Claim;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
+import io.taffrail.broker.coordinator.state.DecisionTime;
 import io.taffrail.broker.coordinator.state.GroupEntry;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
 import io.taffrail.broker.coordinator.state.GroupRecord;
 import io.taffrail.broker.coordinator.state.GroupTable;
 import io.taffrail.broker.coordinator.state.GroupTimeouts;
-import io.taffrail.broker.coordinator.state.Moment;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Tombstones;
+import io.taffrail.broker.coordinator.state.TombstoneHoldDecisions;
 import io.taffrail.broker.coordinator.state.UnknownFields;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
@@ -40,9 +40,9 @@ class PositionSurveyTest {
                         .apply(new GroupRecord.OfPartition(groupId, second, at(inSecond)));
     }
 
-    private static Optional<Claim> at(long offset) {
+    private static Optional<GroupPartitionEntry> at(long offset) {
         return Optional.of(
-                new Claim(
+                new GroupPartitionEntry(
                         Optional.empty(),
                         Optional.empty(),
                         1,
@@ -51,7 +51,7 @@ class PositionSurveyTest {
                         "",
                         OptionalLong.empty(),
                         Optional.empty(),
-                        Tombstones.Care.UNCHECKED,
+                        TombstoneHoldDecisions.HoldState.UNCHECKED,
                         UnknownFields.NONE));
     }
 
@@ -78,7 +78,7 @@ class PositionSurveyTest {
                         table,
                         1,
                         image,
-                        new Moment(0, 0, OptionalLong.of(0)),
+                        new DecisionTime(0, 0, OptionalLong.of(0)),
                         GroupTimeouts.DEFAULT));
 
         assertThat(survey.positions()).isEqualTo(12_002);

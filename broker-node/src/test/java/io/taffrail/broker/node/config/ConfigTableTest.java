@@ -30,7 +30,8 @@ final class ConfigTableTest {
                 .allSatisfy(name -> {
                     String variable = "TAFFRAIL_" + name.toUpperCase(Locale.ROOT).replace('.', '_');
                     assertThat(ConfigSources.environment(Map.of(variable, "1")))
-                            .containsExactly(new GivenValue(name, "1", "environment " + variable));
+                            .containsExactly(
+                                    new RawConfigValue(name, "1", "environment " + variable));
                 });
     }
 
@@ -53,10 +54,10 @@ final class ConfigTableTest {
                         "cleanup.policy", "topic.cleanup.policy",
                         "topic.retention.byte", "topic.retention.bytes");
         meant.forEach((mistaken, name) ->
-                assertThat(Suggestion.nearest(mistaken, ConfigTable.names()))
+                assertThat(SpellingSuggestion.nearest(mistaken, ConfigTable.names()))
                         .as(mistaken)
                         .contains(name));
         assertThat(List.of("x", "log.dirs.of.kafka", "zookeeper.connect"))
-                .allMatch(word -> Suggestion.nearest(word, ConfigTable.names()).isEmpty());
+                .allMatch(word -> SpellingSuggestion.nearest(word, ConfigTable.names()).isEmpty());
     }
 }

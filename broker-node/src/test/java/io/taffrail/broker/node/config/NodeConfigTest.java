@@ -174,7 +174,7 @@ final class NodeConfigTest {
                 .isEqualTo(
                         new NodeConfig(
                                 0,
-                                EnumSet.allOf(Role.class),
+                                EnumSet.allOf(NodeRole.class),
                                 Optional.empty(),
                                 new ListenConfig(
                                         HostPort.parse("127.0.0.1:9650"),
@@ -234,7 +234,7 @@ final class NodeConfigTest {
                 .isEqualTo(
                         new NodeConfig(
                                 3,
-                                EnumSet.of(Role.BROKER),
+                                EnumSet.of(NodeRole.BROKER),
                                 Optional.of("zone-a"),
                                 new ListenConfig(
                                         new HostPort("0.0.0.0", 1),
@@ -403,10 +403,10 @@ final class NodeConfigTest {
     void isControllerByItsListIfItsRolesAreAutomatic() throws ConfigException {
         String list = "controllers=0@a:1:2,1@b:1:2,2@c:1:2";
         assertThat(sets("roles=auto", "node.id=2", list).roles())
-                .containsExactlyInAnyOrder(Role.BROKER, Role.CONTROLLER);
-        assertThat(sets("roles=auto", "node.id=3", list).roles()).containsExactly(Role.BROKER);
+                .containsExactlyInAnyOrder(NodeRole.BROKER, NodeRole.CONTROLLER);
+        assertThat(sets("roles=auto", "node.id=3", list).roles()).containsExactly(NodeRole.BROKER);
         assertThat(sets("roles=auto", "node.id=3").roles())
-                .containsExactlyInAnyOrder(Role.BROKER, Role.CONTROLLER);
+                .containsExactlyInAnyOrder(NodeRole.BROKER, NodeRole.CONTROLLER);
     }
 
     @Test
@@ -790,11 +790,11 @@ final class NodeConfigTest {
      */
     @Test
     void keepsAFolderThatIsNamedLikeTheHomeFolder() throws IOException {
-        assertThat(ValueType.path("~/data", temporary)).isAbsolute();
+        assertThat(ConfigValueType.path("~/data", temporary)).isAbsolute();
 
         Files.createDirectories(temporary.resolve("~").resolve("data"));
 
-        assertThat(ValueType.path("~/data", temporary)).isEqualTo(Path.of("~", "data"));
+        assertThat(ConfigValueType.path("~/data", temporary)).isEqualTo(Path.of("~", "data"));
     }
 
     @Test

@@ -12,10 +12,10 @@ import org.junit.jupiter.api.Test;
 class ValueUnitsTest {
     @Test
     void readsUnits() {
-        assertThat(ValueType.bytes(0, 1 << 20).parse("1MiB")).isEqualTo(1 << 20);
-        assertThat(ValueType.millis(Duration.ZERO, Duration.ofHours(1)).parse("1.5m"))
+        assertThat(ConfigValueType.bytes(0, 1 << 20).parse("1MiB")).isEqualTo(1 << 20);
+        assertThat(ConfigValueType.millis(Duration.ZERO, Duration.ofHours(1)).parse("1.5m"))
                 .hasSeconds(90);
-        assertThat(ValueType.topicSetting(TopicSetting.RETENTION_MS).parse("7d"))
+        assertThat(ConfigValueType.topicSetting(TopicSetting.RETENTION_MS).parse("7d"))
                 .isEqualTo("604800000");
         assertThat(
                         ConfigTable.named("replica.catch.up.bytes.per.second")
@@ -26,8 +26,10 @@ class ValueUnitsTest {
 
     @Test
     void checksTheRangeAfterTheUnit() {
-        assertThatThrownBy(() -> ValueType.bytes(0, 10).parse("1kB")).hasMessage("0 to 10 bytes");
-        assertThatThrownBy(() -> ValueType.topicSetting(TopicSetting.SEGMENT_BYTES).parse("1kB"))
+        assertThatThrownBy(() -> ConfigValueType.bytes(0, 10).parse("1kB"))
+                .hasMessage("0 to 10 bytes");
+        assertThatThrownBy(
+                        () -> ConfigValueType.topicSetting(TopicSetting.SEGMENT_BYTES).parse("1kB"))
                 .hasMessage("at least 1024");
     }
 }

@@ -79,7 +79,7 @@ final class FakePartition {
         return offsets.stream().limit(offset).flatMap(Optional::stream).toList();
     }
 
-    Read.Result read(LogPosition from) {
+    QueueRead.Result read(LogPosition from) {
         int epoch = from.leaderEpoch().orElse(Integer.MAX_VALUE);
         long end =
                 epochs.entrySet().stream()
@@ -88,13 +88,13 @@ final class FakePartition {
                         .findFirst()
                         .orElse(endOffset());
         if (from.offset() > end) {
-            return new Read.Truncated(positionAt(end));
+            return new QueueRead.Truncated(positionAt(end));
         }
         if (from.offset() < startOffset) {
-            return new Read.Deleted(startOffset);
+            return new QueueRead.Deleted(startOffset);
         }
         long next = Math.min(endOffset(), from.offset() + RECORDS_IN_A_READ);
-        return new Read.Records(
+        return new QueueRead.Records(
                 offsets.subList((int) from.offset(), (int) next).stream()
                         .flatMap(Optional::stream)
                         .toList(),

@@ -3,7 +3,7 @@ package io.taffrail.broker.queues.decide;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.coordinator.state.Moment;
+import io.taffrail.broker.coordinator.state.DecisionTime;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -18,7 +18,7 @@ final class HistoryOperator {
     private final QueueLedger ledger;
     private final List<Runnable> answers;
     private final boolean cancelsHeld;
-    private Controls dealtUnder = Controls.NONE;
+    private QueueDeliveryControls dealtUnder = QueueDeliveryControls.NONE;
     private long dealtSinceMs;
     private long dealt;
     private int controlCalls;
@@ -36,13 +36,13 @@ final class HistoryOperator {
     }
 
     /** Perhaps makes a call. Returns whether that has changed a job. */
-    boolean act(TaskQueue queue, FakePartition partition, Grant lastGrant, Moment now) {
-        if (random.nextInt(queue.controls().equals(Controls.NONE) ? 80 : 15) == 0) {
+    boolean act(TaskQueue queue, FakePartition partition, TaskGrant lastGrant, DecisionTime now) {
+        if (random.nextInt(queue.controls().equals(QueueDeliveryControls.NONE) ? 80 : 15) == 0) {
             control(
                     queue,
-                    queue.controls().equals(Controls.NONE)
-                            ? new Controls(random.nextBoolean(), random.nextInt(2) * 8)
-                            : Controls.NONE,
+                    queue.controls().equals(QueueDeliveryControls.NONE)
+                            ? new QueueDeliveryControls(random.nextBoolean(), random.nextInt(2) * 8)
+                            : QueueDeliveryControls.NONE,
                     lastGrant);
         }
         List<TaskRecord> records = partition.recordsBelow(partition.endOffset());
@@ -55,14 +55,14 @@ final class HistoryOperator {
                                 - 1
                                 - random.nextInt(
                                         Math.min(records.size(), random.nextBoolean() ? 3 : 60)));
-        List<Job.Action> actions = List.of(Job.Action.values());
-        Job.Action action = actions.get(random.nextInt(actions.size()));
+        List<TaskStatus.Action> actions = List.of(TaskStatus.Action.values());
+        TaskStatus.Action action = actions.get(random.nextInt(actions.size()));
         OptionalInt epoch = OptionalInt.of(record.leaderEpoch());
-        Jobs jobs = queue.jobs(now);
-        Job job = jobs.find(partition.id, record.offset(), epoch).orElseThrow();
+        TaskAdminDecisions jobs = queue.jobs(now);
+        TaskStatus job = jobs.find(partition.id, record.offset(), epoch).orElseThrow();
         if (record.offset() < partition.startOffset()
                 || jobs.refusalOf(job, epoch, 0, action).isPresent()
-                || (job.state() == Job.State.HELD && !cancelsHeld)) {
+                || (job.state() == TaskStatus.State.HELD && !cancelsHeld)) {
             return false;
         }
         jobs.change(job, epoch, 0, action);
@@ -70,7 +70,7 @@ final class HistoryOperator {
         return true;
     }
 
-    void control(TaskQueue queue, Controls wanted, Grant lastGrant) {
+    void control(TaskQueue queue, QueueDeliveryControls wanted, TaskGrant lastGrant) {
         queue.control(wanted);
         ledger.onPause(Optional.empty());
         int call = ++controlCalls;
@@ -91,14 +91,18 @@ final class HistoryOperator {
 
     void onFailover() {
         life++;
-        dealtUnder = Controls.NONE;
+        dealtUnder = QueueDeliveryControls.NONE;
     }
 
     /**
      * Checks that a coordinator has given no more grants than its rate allows since it first dealt
      * under it.
      */
-    void onDeal(Controls controls, List<Delivery> deliveries, Grant before, long nowMs) {
+    void onDeal(
+            QueueDeliveryControls controls,
+            List<TaskDelivery> deliveries,
+            TaskGrant before,
+            long nowMs) {
         if (!controls.equals(dealtUnder)) {
             dealtUnder = controls;
             dealtSinceMs = nowMs;

@@ -75,11 +75,13 @@ enum QueueBug {
     /** Changes the state of a queue before it deals out tasks. */
     void corrupt(TaskQueue queue) {
         if (this == BUCKET_FULL_AT_START) {
-            part(part(queue, "dealing", Dealing.class), "throttle", Throttle.class)
+            part(part(queue, "dealing", TaskDispatch.class), "throttle", TaskRateLimiter.class)
                     .fill(queue.controls(), -1_000);
         }
         if (this == TWO_SUSPECTS) {
-            part(queue, "workers", Workers.class).all().forEach(worker -> worker.suspects = 0);
+            part(queue, "workers", WorkerRegistry.class)
+                    .all()
+                    .forEach(worker -> worker.suspects = 0);
         }
         if (this == BACK_OFF_FREES_THE_KEY) {
             TaskTable table = part(queue, "table", TaskTable.class);
@@ -89,7 +91,7 @@ enum QueueBug {
         }
     }
 
-    private static void freeKey(TaskTable table, Task task) {
+    private static void freeKey(TaskTable table, OpenTask task) {
         if (task.before != null && task.before.attempts > 0 && task.before.dueMs > table.wallMs()) {
             task.before.after = null;
             task.before = null;
@@ -125,7 +127,7 @@ enum QueueBug {
         if (this != OLD_PAGES_COUNT) {
             return log;
         }
-        Map<PartitionId, Grant> generations = new HashMap<>();
+        Map<PartitionId, TaskGrant> generations = new HashMap<>();
         for (QueueRecord record : log) {
             if (record instanceof QueueRecord.OfCursor cursor) {
                 generations.put(cursor.partition(), cursor.value().orElseThrow().generation());
@@ -160,7 +162,7 @@ enum QueueBug {
                                                 entry.expired(),
                                                 entry.deadExpired(),
                                                 entry.cancelled(),
-                                                Controls.NONE)))
+                                                QueueDeliveryControls.NONE)))
                 : record;
     }
 
@@ -179,7 +181,7 @@ enum QueueBug {
         };
     }
 
-    private static QueueRecord in(Grant generation, QueueRecord.OfPage record) {
+    private static QueueRecord in(TaskGrant generation, QueueRecord.OfPage record) {
         return new QueueRecord.OfPage(
                 record.queue(),
                 record.partition(),

@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 class QueueCountsTest {
     private final QueueDriver mail = new QueueDriver(settings(false, 3, 0, 100), 64 << 20);
 
-    private QueueFigures figures() {
+    private QueueStatistics figures() {
         return mail.queue().figures();
     }
 
@@ -27,7 +27,7 @@ class QueueCountsTest {
         mail.append(new long[count]);
         Client worker = mail.join(count);
         while (!worker.tasks.isEmpty()) {
-            worker.settle(new Outcome.Reject("no"));
+            worker.settle(new TaskAttemptOutcome.Reject("no"));
         }
         worker.die();
     }
@@ -38,7 +38,8 @@ class QueueCountsTest {
         mail.log.addAll(mail.queues.takeRecords());
         QueueTable table = new QueueTable();
         mail.log.forEach(table::apply);
-        mail.queues = Queues.begin(table, new Grant(1, 0), mail.memory, mail.now());
+        mail.queues =
+                QueueCoordinatorState.begin(table, new TaskGrant(1, 0), mail.memory, mail.now());
     }
 
     private void create(FakePartition dead) {
@@ -77,9 +78,9 @@ class QueueCountsTest {
 
     @Test
     void offsetsCountAsRecordsOnlyBeyondTheWindow() {
-        IntStream.range(0, 2 * Census.WINDOW).forEach(any -> mail.topic.appendGap());
+        IntStream.range(0, 2 * BacklogIndex.WINDOW).forEach(any -> mail.topic.appendGap());
         mail.append(0);
-        IntStream.range(1, Census.WINDOW + 5).forEach(any -> mail.topic.appendGap());
+        IntStream.range(1, BacklogIndex.WINDOW + 5).forEach(any -> mail.topic.appendGap());
         mail.count(mail.topic);
         mail.queue().onLogStart(mail.topic.id, mail.topic.endOffset());
         assertThat(figures().entry().expired()).isEqualTo(1 + 5);
@@ -87,12 +88,12 @@ class QueueCountsTest {
 
     @Test
     void aCountIsExactOnlyWhereTheCensusHasRead() {
-        mail.append(new long[Census.WINDOW + 1]);
+        mail.append(new long[BacklogIndex.WINDOW + 1]);
         assertThat(figures().partitions().get(0).census().covers(0, 1)).isFalse();
         mail.count(mail.topic);
-        Census census = figures().partitions().get(0).census();
-        assertThat(census.covers(0, Census.WINDOW)).isTrue();
-        assertThat(census.covers(0, Census.WINDOW + 1)).isFalse();
+        BacklogIndex census = figures().partitions().get(0).census();
+        assertThat(census.covers(0, BacklogIndex.WINDOW)).isTrue();
+        assertThat(census.covers(0, BacklogIndex.WINDOW + 1)).isFalse();
     }
 
     @Test
@@ -124,7 +125,7 @@ class QueueCountsTest {
         reject(4);
         mail.queue().redrive(mail.deadTopic.id, 3);
         Client worker = mail.join(1);
-        worker.settle(new Outcome.Done());
+        worker.settle(new TaskAttemptOutcome.Done());
         worker.die();
         delete();
         create(mail.deadTopic);
@@ -136,7 +137,9 @@ class QueueCountsTest {
         delete();
         FakePartition dead = new FakePartition(3, 0);
         create(dead);
-        assertThat(figures().partitions()).map(QueueFigures.Partition::id).containsExactly(dead.id);
+        assertThat(figures().partitions())
+                .map(QueueStatistics.Partition::id)
+                .containsExactly(dead.id);
     }
 
     @Test
@@ -161,7 +164,7 @@ class QueueCountsTest {
     @Test
     void aJobIsDueFromItsOwnTimeWhetherItIsUnreadDelayedOrHeld() {
         long dueMs = mail.now().wallMs() + 5_000;
-        QueueFigures.Due due = new QueueFigures.Due(dueMs, 1, 0);
+        QueueStatistics.Due due = new QueueStatistics.Due(dueMs, 1, 0);
         mail.topic.append(0, mail.now().wallMs(), dueMs, Optional.empty(), 1);
         mail.count(mail.topic);
         assertThat(figures().due()).containsEntry(mail.topic.id, due);

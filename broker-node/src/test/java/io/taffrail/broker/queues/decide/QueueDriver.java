@@ -3,8 +3,8 @@ package io.taffrail.broker.queues.decide;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.coordinator.state.Moment;
-import io.taffrail.broker.queues.decide.Delivery.Dealt;
+import io.taffrail.broker.coordinator.state.DecisionTime;
+import io.taffrail.broker.queues.decide.TaskDelivery.AssignedTask;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.FeatureLevel;
@@ -27,24 +27,25 @@ final class QueueDriver {
 
     /** Stream of a worker that polls again after each answer. */
     final class Client {
-        final Holder holder;
-        final List<Dealt> tasks = new ArrayList<>();
+        final WorkerIdentity holder;
+        final List<AssignedTask> tasks = new ArrayList<>();
         final List<TaskId> lost = new ArrayList<>();
         int maxTasks;
         int maxBytes = MAX_BYTES;
         boolean ends;
-        Delivery last;
+        TaskDelivery last;
         long stream = ++streams;
-        Grant received = Grant.NONE;
+        TaskGrant received = TaskGrant.NONE;
 
-        private Client(Holder holder, int maxTasks) {
+        private Client(WorkerIdentity holder, int maxTasks) {
             this.holder = holder;
             this.maxTasks = maxTasks;
         }
 
         Optional<LogFailure> poll() {
             return queue().poll(
-                            new Poll(holder, stream, maxTasks, maxBytes, received, ends), now());
+                            new WorkerPoll(holder, stream, maxTasks, maxBytes, received, ends),
+                            now());
         }
 
         /** Returns the offsets of all tasks that it has received and not settled. */
@@ -53,11 +54,11 @@ final class QueueDriver {
         }
 
         /** Settles the task that it received first. */
-        Optional<LogError> settle(Outcome outcome) {
+        Optional<LogError> settle(TaskAttemptOutcome outcome) {
             return settle(tasks.remove(0).id(), outcome);
         }
 
-        Optional<LogError> settle(TaskId id, Outcome outcome) {
+        Optional<LogError> settle(TaskId id, TaskAttemptOutcome outcome) {
             Optional<LogFailure> failure = queue().settle(id, outcome, holder.principal(), now());
             run();
             return failure.map(LogFailure::error);
@@ -66,7 +67,7 @@ final class QueueDriver {
         void die() {
             clients.remove(this);
             queue().leave(holder, stream, false, now());
-            pass(Workers.REJOIN_MS);
+            pass(WorkerRegistry.REJOIN_MS);
         }
     }
 
@@ -74,33 +75,33 @@ final class QueueDriver {
     final FakePartition other = new FakePartition(1, 1);
     final FakePartition deadTopic = new FakePartition(2, 0);
     final List<QueueRecord> log = new ArrayList<>();
-    final List<DeadLetter> letters = new ArrayList<>();
+    final List<PendingDeadLetter> letters = new ArrayList<>();
     final List<Client> clients = new ArrayList<>();
     final QueueMemory memory;
-    Queues queues;
+    QueueCoordinatorState queues;
     boolean isDeadTopicDown;
     boolean areLeadersDown;
     boolean reportsCommits;
     long clockBehindMs;
     int featureLevel = FeatureLevel.LEFT_DELAYS;
-    final List<Read> readsOfTasks = new ArrayList<>();
-    private final List<Read> reads = new ArrayList<>();
-    private final Map<Read, Long> waitEnds = new HashMap<>();
+    final List<QueueRead> readsOfTasks = new ArrayList<>();
+    private final List<QueueRead> reads = new ArrayList<>();
+    private final Map<QueueRead, Long> waitEnds = new HashMap<>();
     private long ms;
     private long streams;
     private int epoch;
 
-    QueueDriver(QueueSettings settings, long memoryBytes) {
+    QueueDriver(TaskQueueSettings settings, long memoryBytes) {
         memory = new QueueMemory(memoryBytes);
-        queues = Queues.begin(new QueueTable(), Grant.NONE, memory, now());
+        queues = QueueCoordinatorState.begin(new QueueTable(), TaskGrant.NONE, memory, now());
         assertThat(queues.put(QUEUE, settings, new TreeMap<>(), true, new TreeMap<>(), now()))
                 .isEmpty();
         queue().follow(List.of(topic.id, other.id), List.of(deadTopic.id), any -> true);
         run();
     }
 
-    static QueueSettings settings(boolean ordered, int maxAttempts, long delayMs, int maxOpen) {
-        return new QueueSettings(
+    static TaskQueueSettings settings(boolean ordered, int maxAttempts, long delayMs, int maxOpen) {
+        return new TaskQueueSettings(
                 "emails",
                 "mail.dead",
                 ordered,
@@ -120,8 +121,8 @@ final class QueueDriver {
         return queues.delete(QUEUE, featureLevel, false);
     }
 
-    Moment now() {
-        return new Moment(ms, 1_000_000 + ms - clockBehindMs, OptionalLong.empty());
+    DecisionTime now() {
+        return new DecisionTime(ms, 1_000_000 + ms - clockBehindMs, OptionalLong.empty());
     }
 
     /** Appends a record for each key. */
@@ -137,7 +138,7 @@ final class QueueDriver {
     }
 
     Client join(Optional<String> principal, int maxTasks) {
-        Client client = new Client(new Holder(++streams, principal), maxTasks);
+        Client client = new Client(new WorkerIdentity(++streams, principal), maxTasks);
         clients.add(client);
         assertThat(client.poll()).isEmpty();
         run();
@@ -154,7 +155,7 @@ final class QueueDriver {
 
     /** Counts the unread records of a partition, as a survey does. */
     void count(FakePartition partition) {
-        Optional<Read> read = queue().nextCensusRead(partition.id, partition.endOffset());
+        Optional<QueueRead> read = queue().nextCensusRead(partition.id, partition.endOffset());
         while (read.isPresent()
                 && queue().onCensusRead(read.get(), partition.read(read.get().from()))) {
             read = queue().nextCensusRead(partition.id, partition.endOffset());
@@ -175,7 +176,7 @@ final class QueueDriver {
         queues.close();
         reads.clear();
         waitEnds.clear();
-        queues = Queues.begin(table, new Grant(++epoch, 0), memory, now());
+        queues = QueueCoordinatorState.begin(table, new TaskGrant(++epoch, 0), memory, now());
     }
 
     /** Carries out decisions until nothing changes. */
@@ -186,8 +187,8 @@ final class QueueDriver {
     }
 
     private boolean step() {
-        List<Delivery> deliveries = queue().deal(now());
-        List<DeadLetter> dying = queue().takeDeadLetters();
+        List<TaskDelivery> deliveries = queue().deal(now());
+        List<PendingDeadLetter> dying = queue().takeDeadLetters();
         reads.addAll(queue().takeReads(now(), TaskReads.MAX_AT_ONCE));
         log.addAll(queues.takeRecords());
         if (reportsCommits) {
@@ -199,7 +200,7 @@ final class QueueDriver {
         return hasRead || !deliveries.isEmpty() || !dying.isEmpty();
     }
 
-    private void receive(Delivery delivery) {
+    private void receive(TaskDelivery delivery) {
         for (Client client : List.copyOf(clients)) {
             if (client.stream == delivery.poll().stream()) {
                 client.last = delivery;
@@ -216,7 +217,7 @@ final class QueueDriver {
         }
     }
 
-    private void bury(DeadLetter letter) {
+    private void bury(PendingDeadLetter letter) {
         if (isDeadTopicDown) {
             queue().onUnburied(letter.id(), LogFailure.of(LogError.DISK_FULL, "the disk is full"));
             return;
@@ -227,20 +228,20 @@ final class QueueDriver {
     }
 
     /** Returns false for a read that waits for records. */
-    private boolean answer(Read read) {
+    private boolean answer(QueueRead read) {
         if (areLeadersDown) {
             LogFailure why = LogFailure.of(LogError.LEADER_UNKNOWN, "the leader is down");
-            queue().onRead(read, new Read.Failed(why), now());
+            queue().onRead(read, new QueueRead.Failed(why), now());
             return true;
         }
-        Read.Result result =
+        QueueRead.Result result =
                 Stream.of(topic, other, deadTopic)
                         .filter(each -> each.id.equals(read.partition()))
                         .findFirst()
                         .orElseThrow()
                         .read(read.from());
         if (read.ofCursor()
-                && result instanceof Read.Records found
+                && result instanceof QueueRead.Records found
                 && found.next().equals(read.from())
                 && ms < waitEnds.computeIfAbsent(read, any -> ms + READ_WAIT_MS)) {
             return false;

@@ -3,9 +3,9 @@ package io.taffrail.broker.queues.decide;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.coordinator.state.Moment;
+import io.taffrail.broker.coordinator.state.DecisionTime;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.queues.decide.Delivery.Dealt;
+import io.taffrail.broker.queues.decide.TaskDelivery.AssignedTask;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
@@ -45,12 +45,12 @@ final class QueueHistory {
     private record Waiting(int endIndex, Runnable send) {}
 
     private final class Client {
-        final Holder holder = new Holder(++ids, Optional.empty());
+        final WorkerIdentity holder = new WorkerIdentity(++ids, Optional.empty());
         final int maxTasks = 1 + random.nextInt(40);
         final List<TaskId> running = new ArrayList<>();
-        final Map<TaskId, Outcome> unanswered = new LinkedHashMap<>();
+        final Map<TaskId, TaskAttemptOutcome> unanswered = new LinkedHashMap<>();
         long stream = ++ids;
-        Grant received = Grant.NONE;
+        TaskGrant received = TaskGrant.NONE;
 
         /** Tasks from the present coordinator, which alone knows those that it has taken away. */
         final Set<TaskId> recent = new HashSet<>();
@@ -74,9 +74,9 @@ final class QueueHistory {
     private final List<Client> clients = new ArrayList<>();
     private final List<QueueRecord> log = new ArrayList<>();
     private final Deque<Waiting> outbox = new ArrayDeque<>();
-    private final List<Read> reads = new ArrayList<>();
+    private final List<QueueRead> reads = new ArrayList<>();
     private final List<Runnable> answers = new ArrayList<>(); // of the present step
-    private Queues queues;
+    private QueueCoordinatorState queues;
     private boolean hasFaults = true;
     private int committed;
     private int epoch;
@@ -98,9 +98,9 @@ final class QueueHistory {
                         ? Optional.empty()
                         : Optional.of(new HistoryOperator(random, ledger, answers, isRough));
         this.memory = new QueueMemory(random.nextBoolean() ? 512 << 10 : 64 << 20);
-        queues = Queues.begin(new QueueTable(), Grant.NONE, memory, now());
-        QueueSettings settings =
-                new QueueSettings(
+        queues = QueueCoordinatorState.begin(new QueueTable(), TaskGrant.NONE, memory, now());
+        TaskQueueSettings settings =
+                new TaskQueueSettings(
                         "emails",
                         "mail.dead",
                         isOrdered,
@@ -132,7 +132,7 @@ final class QueueHistory {
         }
         hasFaults = false;
         if (operator.isPresent()) {
-            operator.get().control(queue(), Controls.NONE, queues.lastGrant());
+            operator.get().control(queue(), QueueDeliveryControls.NONE, queues.lastGrant());
             ledger.onRedrive(deadTopic.id, deadTopic.endOffset());
             queue().redrive(deadTopic.id, deadTopic.endOffset());
         }
@@ -151,35 +151,37 @@ final class QueueHistory {
             ledger.requireTrueEndings(each, queue().jobs(now()));
             queue().onLogStart(each.id, each.endOffset());
         }
-        ms += Workers.LEASE_MS;
+        ms += WorkerRegistry.LEASE_MS;
         queue().tick(now());
         write();
-        assertThat(memory.usedBytes() - 3L * Lane.BYTES)
+        assertThat(memory.usedBytes() - 3L * QueuePartitionState.BYTES)
                 .describedAs(
                         "Q8: memory without work, but with a page of history for each partition")
-                .isIn(0L, 1L * Endings.PAGE_BYTES, 2L * Endings.PAGE_BYTES);
+                .isIn(0L, 1L * TaskOutcomeHistory.PAGE_BYTES, 2L * TaskOutcomeHistory.PAGE_BYTES);
     }
 
     private boolean isFinished() {
-        QueueFigures figures = queue().figures();
+        QueueStatistics figures = queue().figures();
         return figures.partitions().stream().allMatch(each -> each.open() == 0 && isAtEnd(each));
     }
 
-    private boolean isAtEnd(QueueFigures.Partition figures) {
+    private boolean isAtEnd(QueueStatistics.Partition figures) {
         LogPosition position = figures.cursor().position();
         if (figures.cursor().limit().isPresent()) {
             return position.offset()
                     >= Math.min(deadTopic.endOffset(), figures.cursor().limit().getAsLong());
         }
-        return partition(figures.id()).read(position).equals(new Read.Records(List.of(), position));
+        return partition(figures.id())
+                .read(position)
+                .equals(new QueueRead.Records(List.of(), position));
     }
 
     private TaskQueue queue() {
         return queues.find(QUEUE).orElseThrow();
     }
 
-    private Moment now() {
-        return new Moment(ms, ms, OptionalLong.empty());
+    private DecisionTime now() {
+        return new DecisionTime(ms, ms, OptionalLong.empty());
     }
 
     private FakePartition partition(PartitionId id) {
@@ -279,7 +281,7 @@ final class QueueHistory {
         long offset = partition.endOffset();
         ledger.onResetAsked(partition);
         queue().reset(partition.id, new LogPosition(offset, OptionalInt.empty()));
-        Grant generation = figures(partition.id).cursor().generation();
+        TaskGrant generation = figures(partition.id).cursor().generation();
         write();
         if (happens(2)) {
             failOver();
@@ -297,7 +299,7 @@ final class QueueHistory {
         }
     }
 
-    private QueueFigures.Partition figures(PartitionId id) {
+    private QueueStatistics.Partition figures(PartitionId id) {
         return queue().partitions().stream()
                 .filter(each -> each.id().equals(id))
                 .findFirst()
@@ -330,9 +332,9 @@ final class QueueHistory {
         bug.read(log).forEach(table::apply);
         ledger.onFailover(log);
         queues =
-                Queues.begin(
+                QueueCoordinatorState.begin(
                         table,
-                        new Grant(bug == QueueBug.GRANTS_REUSED ? 0 : ++epoch, 0),
+                        new TaskGrant(bug == QueueBug.GRANTS_REUSED ? 0 : ++epoch, 0),
                         memory,
                         now());
         follow();
@@ -350,16 +352,16 @@ final class QueueHistory {
         List.copyOf(clients).forEach(this::work);
         reads.removeIf(read -> !happens(2) && answer(read));
         bug.corrupt(queue());
-        Grant before = queues.lastGrant();
-        List<Delivery> deliveries = queue().deal(now());
+        TaskGrant before = queues.lastGrant();
+        List<TaskDelivery> deliveries = queue().deal(now());
         operator.ifPresent(watching -> watching.onDeal(queue().controls(), deliveries, before, ms));
-        List<DeadLetter> letters = queue().takeDeadLetters();
+        List<PendingDeadLetter> letters = queue().takeDeadLetters();
         reads.addAll(queue().takeReads(now(), 2));
         write();
         deliveries.forEach(this::onDealt);
         outbox.addAll(answers.stream().map(send -> new Waiting(log.size(), send)).toList());
         answers.clear();
-        for (Delivery delivery : deliveries) {
+        for (TaskDelivery delivery : deliveries) {
             if (delivery.isReserved()) {
                 assertThat(log.subList(0, committed))
                         .describedAs("Q17: the reservation is committed")
@@ -370,7 +372,7 @@ final class QueueHistory {
             }
         }
         letters.forEach(letter -> outbox.add(new Waiting(log.size(), () -> bury(letter))));
-        if (deliveries.stream().anyMatch(Delivery::isReserved) && happens(2)) {
+        if (deliveries.stream().anyMatch(TaskDelivery::isReserved) && happens(2)) {
             failOver(); // while only the reservation may tell who has the task
         }
         committed = happens(2) ? committed : log.size();
@@ -385,7 +387,7 @@ final class QueueHistory {
         return record instanceof QueueRecord.OfCursor cursor
                 && cursor.value()
                         .flatMap(QueueRecord.Cursor::reservation)
-                        .map(Reservation::grant)
+                        .map(TaskReservation::grant)
                         .equals(Optional.of(id.grant()));
     }
 
@@ -393,7 +395,7 @@ final class QueueHistory {
         List<QueueRecord> records = bug.written(queues.takeRecords());
         log.addAll(records);
         ledger.onWritten(records);
-        Grant last = queues.lastGrant();
+        TaskGrant last = queues.lastGrant();
         if (bug == QueueBug.RESERVATION_USED_BEFORE_ITS_COMMIT) {
             queues.onCommitted(last);
         } else {
@@ -401,13 +403,17 @@ final class QueueHistory {
         }
     }
 
-    private void onDealt(Delivery delivery) {
+    private void onDealt(TaskDelivery delivery) {
         ledger.onDealt(delivery);
         delivery.tasks().forEach(task -> latest.put(recordOf(task.id()), task.id()));
         if (bug == QueueBug.HUNG_WORKER_REFILLED) {
             delivery.lost()
                     .forEach(id ->
-                            queue().settle(id, new Outcome.Release(), Optional.empty(), now()));
+                            queue().settle(
+                                            id,
+                                            new TaskAttemptOutcome.Release(),
+                                            Optional.empty(),
+                                            now()));
         }
     }
 
@@ -415,16 +421,16 @@ final class QueueHistory {
         return List.of(id.partition(), id.offset());
     }
 
-    private boolean answer(Read read) {
+    private boolean answer(QueueRead read) {
         if (bug == QueueBug.RETRY_NEEDS_ROOM
                 && !read.ofCursor()
                 && figures(read.partition()).open() >= queue().settings().maxOpen()) {
             return false;
         }
-        Read.Result outage =
+        QueueRead.Result outage =
                 bug == QueueBug.OUTAGE_AS_EXPIRY && !read.ofCursor()
-                        ? new Read.Deleted(read.from().offset() + 1)
-                        : new Read.Failed(OUTAGE);
+                        ? new QueueRead.Deleted(read.from().offset() + 1)
+                        : new QueueRead.Failed(OUTAGE);
         queue().onRead(
                         read,
                         happens(15) ? outage : partition(read.partition()).read(read.from()),
@@ -432,7 +438,7 @@ final class QueueHistory {
         return true;
     }
 
-    private void bury(DeadLetter letter) {
+    private void bury(PendingDeadLetter letter) {
         boolean fails = happens(4);
         if (!fails) {
             ledger.onDeadLetter(letter);
@@ -451,7 +457,7 @@ final class QueueHistory {
         if (!client.polls) {
             client.polls =
                     queue().poll(
-                                    new Poll(
+                                    new WorkerPoll(
                                             client.holder,
                                             client.stream,
                                             client.maxTasks,
@@ -463,11 +469,11 @@ final class QueueHistory {
         }
     }
 
-    private void receive(Delivery delivery) {
+    private void receive(TaskDelivery delivery) {
         for (Client client : clients) {
             if (client.stream == delivery.poll().stream()) {
                 client.polls = false;
-                for (Dealt task : delivery.tasks()) {
+                for (AssignedTask task : delivery.tasks()) {
                     ledger.onDelivery(
                             partition(task.id().partition()), task, client.holder.workerId(), ms);
                     client.running.add(task.id());
@@ -517,13 +523,15 @@ final class QueueHistory {
         });
     }
 
-    private Outcome outcome() {
+    private TaskAttemptOutcome outcome() {
         if (happens(4)) {
-            return new Outcome.Retry("busy", OptionalLong.empty());
+            return new TaskAttemptOutcome.Retry("busy", OptionalLong.empty());
         }
         if (happens(20)) {
-            return happens(2) ? new Outcome.Reject("invalid") : new Outcome.Release();
+            return happens(2)
+                    ? new TaskAttemptOutcome.Reject("invalid")
+                    : new TaskAttemptOutcome.Release();
         }
-        return new Outcome.Done();
+        return new TaskAttemptOutcome.Done();
     }
 }

@@ -3,8 +3,8 @@ package io.taffrail.broker.queues.decide;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.coordinator.state.Hold;
 import io.taffrail.broker.coordinator.state.PartitionId;
+import io.taffrail.broker.coordinator.state.RetentionHold;
 import io.taffrail.broker.queues.decide.QueueDriver.Client;
 import io.taffrail.model.TopicId;
 import java.util.Map;
@@ -20,7 +20,8 @@ class QueueHoldsTest {
             new QueueDriver(QueueDriver.settings(false, 3, 0, 100), 64 << 20);
 
     private long held(String topic, PartitionId partition, Map<Integer, Long> epochStarts) {
-        Hold hold = mail.queues.holdOn(topic, partition, new TreeMap<>(epochStarts)).orElseThrow();
+        RetentionHold hold =
+                mail.queues.holdOn(topic, partition, new TreeMap<>(epochStarts)).orElseThrow();
         assertThat(hold.holder()).isEqualTo(QueueDriver.QUEUE);
         return hold.offset();
     }
@@ -39,11 +40,11 @@ class QueueHoldsTest {
         assertThat(heldJob()).as("unread").isZero();
 
         Client worker = mail.join(3);
-        worker.settle(new Outcome.Done());
+        worker.settle(new TaskAttemptOutcome.Done());
         assertThat(heldJob()).as("running").isOne();
 
-        worker.settle(new Outcome.Retry("busy", OptionalLong.of(3_600_000)));
-        worker.settle(new Outcome.Done());
+        worker.settle(new TaskAttemptOutcome.Retry("busy", OptionalLong.of(3_600_000)));
+        worker.settle(new TaskAttemptOutcome.Done());
         mail.failOver();
         assertThat(heldJob()).as("waiting for a retry").isOne();
     }
@@ -54,7 +55,7 @@ class QueueHoldsTest {
         long nowMs = mail.now().wallMs();
         mail.topic.append(0, nowMs, nowMs + 3_600_000, Optional.empty(), 100);
         mail.append(0);
-        worker.settle(new Outcome.Done());
+        worker.settle(new TaskAttemptOutcome.Done());
 
         assertThat(heldJob()).isZero();
     }
@@ -75,22 +76,22 @@ class QueueHoldsTest {
     void aDeadLetterIsHeldUntilItIsDiscardedOrHasRun() {
         mail.append(0, 0);
         Client worker = mail.join(2);
-        worker.settle(new Outcome.Reject("no"));
-        worker.settle(new Outcome.Reject("no"));
+        worker.settle(new TaskAttemptOutcome.Reject("no"));
+        worker.settle(new TaskAttemptOutcome.Reject("no"));
         assertThat(heldJob()).isEqualTo(2);
         assertThat(heldLetter()).isZero();
 
-        change(0, Job.Action.DISCARD);
+        change(0, TaskStatus.Action.DISCARD);
         assertThat(heldLetter()).isOne();
 
-        change(1, Job.Action.REDRIVE);
+        change(1, TaskStatus.Action.REDRIVE);
         assertThat(heldLetter()).isOne();
-        worker.settle(new Outcome.Done());
+        worker.settle(new TaskAttemptOutcome.Done());
         assertThat(heldLetter()).isEqualTo(2);
     }
 
-    private void change(long letter, Job.Action action) {
-        Jobs jobs = mail.queue().jobs(mail.now());
+    private void change(long letter, TaskStatus.Action action) {
+        TaskAdminDecisions jobs = mail.queue().jobs(mail.now());
         jobs.change(
                 jobs.find(mail.deadTopic.id, letter, OptionalInt.empty()).orElseThrow(),
                 OptionalInt.of(0),
@@ -102,7 +103,7 @@ class QueueHoldsTest {
     @Test
     void aQueueHoldsAllThatItCannotJudgeAndNothingOfOtherTopics() {
         mail.append(0);
-        mail.join(1).settle(new Outcome.Done());
+        mail.join(1).settle(new TaskAttemptOutcome.Done());
         String topic = mail.queue().settings().topic();
         assertThat(heldJob()).isOne();
 

@@ -4,7 +4,7 @@ package io.taffrail.broker.queues.decide;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.queues.decide.Delivery.Dealt;
+import io.taffrail.broker.queues.decide.TaskDelivery.AssignedTask;
 import io.taffrail.model.LogFailure;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -31,14 +31,14 @@ final class QueueLedger {
     private final Map<Key, TaskId> running = new HashMap<>();
     private final Set<Key> ended = new HashSet<>(); // done by a worker, or in the dead topic
     private final Set<Key> confirmed = new HashSet<>();
-    private final Map<Key, Set<Job.State>> endings = new HashMap<>(); // that were attempted
+    private final Map<Key, Set<TaskStatus.State>> endings = new HashMap<>(); // that were attempted
     private final Map<PartitionId, Long> resets = new HashMap<>();
     private final Map<PartitionId, Long> redrives = new HashMap<>();
     private final Map<List<Object>, List<StoredTask>> pages = new HashMap<>();
     private final Set<TaskId> dealt = new HashSet<>();
     private final Set<Key> hastened = new HashSet<>();
     private final Set<Key> redriven = new HashSet<>();
-    private Optional<Grant> pausedAfter = Optional.empty();
+    private Optional<TaskGrant> pausedAfter = Optional.empty();
     private boolean isCalm = true;
 
     QueueLedger(boolean isOrdered) {
@@ -56,7 +56,7 @@ final class QueueLedger {
                 .recordsBelow(partition.endOffset())
                 .forEach(record -> {
                     ended.add(Key.of(partition.id, record));
-                    mayEnd(Key.of(partition.id, record), Job.State.DROPPED);
+                    mayEnd(Key.of(partition.id, record), TaskStatus.State.DROPPED);
                 });
     }
 
@@ -69,24 +69,28 @@ final class QueueLedger {
     }
 
     /** Notes an operator's change, which may be lost. Returns its confirmation. */
-    Runnable onAction(PartitionId partition, TaskRecord record, Job.Action action) {
+    Runnable onAction(PartitionId partition, TaskRecord record, TaskStatus.Action action) {
         Key key = Key.of(partition, record);
-        boolean ends = action == Job.Action.CANCEL || action == Job.Action.DISCARD;
+        boolean ends = action == TaskStatus.Action.CANCEL || action == TaskStatus.Action.DISCARD;
         (ends ? ended : hastened).add(key);
         if (ends) {
-            mayEnd(key, action == Job.Action.CANCEL ? Job.State.CANCELLED : Job.State.DISCARDED);
+            mayEnd(
+                    key,
+                    action == TaskStatus.Action.CANCEL
+                            ? TaskStatus.State.CANCELLED
+                            : TaskStatus.State.DISCARDED);
         }
         return () -> {
             if (ends) {
                 confirmed.add(key);
-            } else if (action == Job.Action.REDRIVE) {
+            } else if (action == TaskStatus.Action.REDRIVE) {
                 redriven.add(key);
             }
         };
     }
 
     /** Notes the last grant before a confirmed pause, or that it may have ended. */
-    void onPause(Optional<Grant> lastGrant) {
+    void onPause(Optional<TaskGrant> lastGrant) {
         pausedAfter = lastGrant;
     }
 
@@ -113,22 +117,22 @@ final class QueueLedger {
     }
 
     /** Checks a delivery that is written, and may never be sent. */
-    void onDealt(Delivery delivery) {
-        List<Grant> suspects =
+    void onDealt(TaskDelivery delivery) {
+        List<TaskGrant> suspects =
                 pages.values().stream()
                         .flatMap(List::stream)
                         .filter(task -> task.state() == StoredTask.State.HELD && task.losses() >= 2)
                         .filter(task -> task.holder().equals(Optional.of(delivery.poll().holder())))
                         .map(StoredTask::grant)
                         .toList();
-        for (Dealt task : delivery.tasks()) {
+        for (AssignedTask task : delivery.tasks()) {
             if (dealt.add(task.id()) && suspects.contains(task.id().grant())) {
                 assertThat(suspects).describedAs("Q6: the suspects of a worker").hasSize(1);
             }
         }
     }
 
-    void onDelivery(FakePartition partition, Dealt task, long workerId, long wallMs) {
+    void onDelivery(FakePartition partition, AssignedTask task, long workerId, long wallMs) {
         Key key = Key.of(partition.id, task.record());
         assertThat(confirmed)
                 .describedAs("2: a confirmed task is delivered again")
@@ -171,27 +175,27 @@ final class QueueLedger {
     }
 
     /** Notes that a worker has sent an outcome, which may or may not arrive. */
-    void onOutcome(TaskId id, Outcome outcome) {
+    void onOutcome(TaskId id, TaskAttemptOutcome outcome) {
         Key key = keys.get(id);
         running.remove(key, id);
-        if (outcome instanceof Outcome.Done) {
+        if (outcome instanceof TaskAttemptOutcome.Done) {
             ended.add(key);
-            mayEnd(key, Job.State.DONE);
-        } else if (outcome instanceof Outcome.Retry && failed.add(id)) {
+            mayEnd(key, TaskStatus.State.DONE);
+        } else if (outcome instanceof TaskAttemptOutcome.Retry && failed.add(id)) {
             failures.merge(key, 1, Integer::sum);
         }
     }
 
-    void onAnswer(TaskId id, Outcome outcome, Optional<LogFailure> failure) {
-        if (outcome instanceof Outcome.Done && failure.isEmpty()) {
+    void onAnswer(TaskId id, TaskAttemptOutcome outcome, Optional<LogFailure> failure) {
+        if (outcome instanceof TaskAttemptOutcome.Done && failure.isEmpty()) {
             confirmed.add(keys.get(id));
         }
-        assertThat(isCalm && outcome instanceof Outcome.Done && failure.isPresent())
+        assertThat(isCalm && outcome instanceof TaskAttemptOutcome.Done && failure.isPresent())
                 .describedAs("3: %s is refused: %s", id, failure)
                 .isFalse();
     }
 
-    void onDeadLetter(DeadLetter letter) {
+    void onDeadLetter(PendingDeadLetter letter) {
         ended.add(Key.of(letter.id().partition(), letter.record()));
     }
 
@@ -211,20 +215,20 @@ final class QueueLedger {
                 .count();
     }
 
-    private void mayEnd(Key key, Job.State ending) {
+    private void mayEnd(Key key, TaskStatus.State ending) {
         endings.computeIfAbsent(key, any -> new HashSet<>()).add(ending);
     }
 
     /** Checks that no job claims an ending that it has not had. */
-    void requireTrueEndings(FakePartition partition, Jobs jobs) {
+    void requireTrueEndings(FakePartition partition, TaskAdminDecisions jobs) {
         for (TaskRecord record : partition.recordsBelow(partition.endOffset())) {
             Key key = Key.of(partition.id, record);
-            Job.State state =
+            TaskStatus.State state =
                     jobs.find(partition.id, key.offset, OptionalInt.of(key.leaderEpoch))
                             .orElseThrow()
                             .state();
             if (state.hasEnded()
-                    && state != Job.State.UNKNOWN
+                    && state != TaskStatus.State.UNKNOWN
                     && key.offset >= partition.startOffset()) {
                 assertThat(endings.getOrDefault(key, Set.of()))
                         .describedAs("Q25: the ending of %s", key)

@@ -20,7 +20,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** Histories in which one job must not use up the workers of others (Q5, Q6, Q14). */
 class SharedWorkersTest {
-    private static final Outcome DONE = new Outcome.Done();
+    private static final TaskAttemptOutcome DONE = new TaskAttemptOutcome.Done();
     private static final long ATTEMPT_MS = QueueDriver.TIMEOUT_MS + 8_000;
 
     private QueueDriver mail = new QueueDriver(settings(false, 5, 0, 100), 64 << 20);
@@ -42,7 +42,7 @@ class SharedWorkersTest {
         assertThat(fresh.tasks).hasSize(1);
         mail.clients.remove(fresh); // so it does not poll again
         mail.append(0);
-        mail.pass(Workers.POLL_MS);
+        mail.pass(WorkerRegistry.POLL_MS);
 
         assertThat(mail.queue().figures().obstacle().orElse("")).doesNotContain("all workers");
         fresh.settle(DONE);
@@ -56,15 +56,15 @@ class SharedWorkersTest {
         mail.pass(QueueDriver.TIMEOUT_MS);
         mail.append(0);
         mail.failOver();
-        Grant received = hung.tasks.get(1).id().grant();
+        TaskGrant received = hung.tasks.get(1).id().grant();
         List<TaskId> running = List.of(hung.tasks.get(0).id());
         mail.queue().onRunning(hung.holder, received, running);
-        hung.settle(hung.tasks.remove(1).id(), new Outcome.Release());
+        hung.settle(hung.tasks.remove(1).id(), new TaskAttemptOutcome.Release());
         mail.pass(ATTEMPT_MS);
         assertThat(hung.offsets()).containsExactly(0L);
         assertThat(mail.queue().figures().obstacle().orElseThrow()).contains("all workers");
         hung.settle(DONE);
-        assertThat(hung.tasks).extracting(Delivery.Dealt::attempt).containsExactly(1);
+        assertThat(hung.tasks).extracting(TaskDelivery.AssignedTask::attempt).containsExactly(1);
 
         mail.queue().onRunning(hung.holder, received, running); // a delayed copy
         assertThat(mail.queue().figures().obstacle()).isEmpty();
@@ -88,14 +88,16 @@ class SharedWorkersTest {
         small.maxBytes = 10;
         assertThat(small.poll()).isEmpty();
         mail.append(0);
-        assertThat(large.tasks).extracting(Delivery.Dealt::attempt).containsExactly(1, 1);
+        assertThat(large.tasks)
+                .extracting(TaskDelivery.AssignedTask::attempt)
+                .containsExactly(1, 1);
     }
 
     @Test
     void aJobThatIsPostponedWithoutAPauseLetsOthersRun() {
         Client worker = mail.join(1);
         mail.append(0, 0);
-        worker.settle(new Outcome.Postpone("", OptionalLong.of(0)));
+        worker.settle(new TaskAttemptOutcome.Postpone("", OptionalLong.of(0)));
         assertThat(worker.offsets()).containsExactly(1L);
     }
 
@@ -106,7 +108,7 @@ class SharedWorkersTest {
         Set<Long> seen = new HashSet<>();
         for (int i = 0; i < 40; i++) {
             seen.addAll(worker.offsets());
-            worker.settle(new Outcome.Postpone("", OptionalLong.of(0)));
+            worker.settle(new TaskAttemptOutcome.Postpone("", OptionalLong.of(0)));
         }
         assertThat(seen).hasSize(6);
     }
@@ -131,7 +133,7 @@ class SharedWorkersTest {
         mail.append(0);
         mail.pass(5 * ATTEMPT_MS);
         assertThat(workers).filteredOn(worker -> worker.tasks.isEmpty()).hasSize(2);
-        assertThat(mail.letters).singleElement().returns(5, DeadLetter::attempts);
+        assertThat(mail.letters).singleElement().returns(5, PendingDeadLetter::attempts);
         assertThat(mail.queue().figures().obstacle().orElseThrow()).contains("half of the");
     }
 
@@ -142,7 +144,7 @@ class SharedWorkersTest {
         mail.queue().reset(mail.topic.id, new LogPosition(2, OptionalInt.empty()));
         mail.pass(1_000);
         assertThat(mail.queue().figures().obstacle()).isEmpty();
-        mail.pass(Workers.SEARCH_MS);
+        mail.pass(WorkerRegistry.SEARCH_MS);
         assertThat(mail.queue().figures().obstacle()).isPresent();
     }
 
@@ -223,7 +225,8 @@ class SharedWorkersTest {
             assertThat(worker.tasks).hasSize(3);
             mail.queue().stop(worker.holder, worker.received, mail.now());
             while (!worker.tasks.isEmpty()) {
-                worker.settle(new Outcome.Retry("an output has failed", OptionalLong.of(0)));
+                worker.settle(
+                        new TaskAttemptOutcome.Retry("an output has failed", OptionalLong.of(0)));
             }
         }
 
@@ -242,7 +245,7 @@ class SharedWorkersTest {
             mail.pass(ATTEMPT_MS / 2);
         }
 
-        assertThat(mail.letters).singleElement().returns(5, DeadLetter::attempts);
+        assertThat(mail.letters).singleElement().returns(5, PendingDeadLetter::attempts);
         assertThat(mail.queue().figures().obstacle().orElseThrow()).contains("half of the");
     }
 
@@ -290,7 +293,9 @@ class SharedWorkersTest {
         mail.append(0);
         mail.pass(2 * ATTEMPT_MS);
         hung.die();
-        assertThat(mail.join(4).tasks).extracting(Delivery.Dealt::attempt).containsExactly(3);
+        assertThat(mail.join(4).tasks)
+                .extracting(TaskDelivery.AssignedTask::attempt)
+                .containsExactly(3);
     }
 
     @Test
@@ -304,8 +309,8 @@ class SharedWorkersTest {
     @Test
     void theJobOfAFrozenWorkerReachesTheOnlyOtherOneWithItsLastAttempt() {
         OptionalLong timeoutMs = OptionalLong.of(1_000);
-        QueueSettings brief =
-                new QueueSettings(
+        TaskQueueSettings brief =
+                new TaskQueueSettings(
                         "emails",
                         "mail.dead",
                         false,
@@ -321,7 +326,7 @@ class SharedWorkersTest {
         Client other = mail.join(1);
         mail.pass(29_000); // its broker polls for it, until it misses the pings
         frozen.die();
-        assertThat(other.tasks).extracting(Delivery.Dealt::attempt).containsExactly(2);
+        assertThat(other.tasks).extracting(TaskDelivery.AssignedTask::attempt).containsExactly(2);
         assertThat(mail.letters).isEmpty();
     }
 
@@ -331,7 +336,7 @@ class SharedWorkersTest {
         mail.append(0);
         mail.pass(QueueDriver.TIMEOUT_MS);
         mail.failOver();
-        mail.pass(Workers.POLL_MS);
+        mail.pass(WorkerRegistry.POLL_MS);
         mail.queue().onRunning(worker.holder, worker.received, worker.lost);
         mail.pass(ATTEMPT_MS);
         assertThat(worker.tasks).hasSize(1);

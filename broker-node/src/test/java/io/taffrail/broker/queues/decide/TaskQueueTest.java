@@ -5,8 +5,8 @@ import static io.taffrail.broker.queues.decide.QueueDriver.settings;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.queues.decide.Delivery.Dealt;
 import io.taffrail.broker.queues.decide.QueueDriver.Client;
+import io.taffrail.broker.queues.decide.TaskDelivery.AssignedTask;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
@@ -26,12 +26,13 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Short histories of one queue, for the rules Q1 to Q13. */
 class TaskQueueTest {
     private static final long MEMORY_BYTES = 64 << 20;
-    private static final Outcome DONE = new Outcome.Done();
-    private static final Outcome RETRY = new Outcome.Retry("busy", OptionalLong.empty());
+    private static final TaskAttemptOutcome DONE = new TaskAttemptOutcome.Done();
+    private static final TaskAttemptOutcome RETRY =
+            new TaskAttemptOutcome.Retry("busy", OptionalLong.empty());
 
     private QueueDriver mail = new QueueDriver(settings(false, 3, 0, 100), MEMORY_BYTES);
 
-    private QueueFigures figures() {
+    private QueueStatistics figures() {
         return mail.queue().figures();
     }
 
@@ -51,7 +52,9 @@ class TaskQueueTest {
         assertThat(drain(mail.join(10))).isEqualTo(499);
         assertThat(stuck.offsets()).containsExactly(0L);
         assertThat(figures().partitions().get(0))
-                .extracting(QueueFigures.Partition::open, QueueFigures.Partition::unfinishedOffset)
+                .extracting(
+                        QueueStatistics.Partition::open,
+                        QueueStatistics.Partition::unfinishedOffset)
                 .containsExactly(1, 0L);
         assertThat(mail.log)
                 .filteredOn(QueueRecord.OfPage.class::isInstance)
@@ -77,7 +80,7 @@ class TaskQueueTest {
         mail.other.append(0, 0, 0, Optional.empty(), 1);
         mail.append(0, 0, 0);
         worker.maxTasks = 2;
-        mail.pass(Workers.POLL_MS);
+        mail.pass(WorkerRegistry.POLL_MS);
 
         assertThat(worker.tasks)
                 .extracting(task -> task.id().partition())
@@ -95,9 +98,9 @@ class TaskQueueTest {
             mail.pass(pauseMs / 4);
         }
 
-        assertThat(worker.tasks).extracting(Dealt::attempt).containsExactly(3);
+        assertThat(worker.tasks).extracting(AssignedTask::attempt).containsExactly(3);
         worker.settle(RETRY);
-        assertThat(mail.letters).extracting(DeadLetter::error).containsExactly("busy");
+        assertThat(mail.letters).extracting(PendingDeadLetter::error).containsExactly("busy");
         assertThat(figures().entry().dead()).isOne();
     }
 
@@ -128,8 +131,9 @@ class TaskQueueTest {
         mail.pass(QueueDriver.TIMEOUT_MS + 2_000);
         TaskId latest = next.tasks.get(0).id();
 
-        assertThat(hung.settle(new Outcome.Reject("late"))).contains(LogError.GRANT_LOST);
-        assertThat(next.settle(new TaskId(latest.partition(), 0, new Grant(9, 1)), DONE))
+        assertThat(hung.settle(new TaskAttemptOutcome.Reject("late")))
+                .contains(LogError.GRANT_LOST);
+        assertThat(next.settle(new TaskId(latest.partition(), 0, new TaskGrant(9, 1)), DONE))
                 .contains(LogError.RECONNECT);
         assertThat(next.settle(latest, DONE)).isEmpty();
         assertThat(next.settle(latest, DONE)).describedAs("repeated").isEmpty();
@@ -142,13 +146,13 @@ class TaskQueueTest {
         mail.append(0);
         mail.failOver();
         Client bob = mail.join(Optional.of("bob"), 1);
-        Poll thief =
-                new Poll(
-                        new Holder(alice.holder.workerId(), Optional.of("bob")),
+        WorkerPoll thief =
+                new WorkerPoll(
+                        new WorkerIdentity(alice.holder.workerId(), Optional.of("bob")),
                         99,
                         1,
                         1_000,
-                        Grant.NONE,
+                        TaskGrant.NONE,
                         false);
 
         assertThat(bob.settle(alice.tasks.get(0).id(), DONE)).contains(LogError.GRANT_LOST);
@@ -161,7 +165,7 @@ class TaskQueueTest {
     void aNewStreamGetsTheTasksThatItMissedUnchanged() {
         Client worker = mail.join(3);
         mail.append(0, 0, 0);
-        List<Dealt> missed = List.copyOf(worker.tasks.subList(1, 3));
+        List<AssignedTask> missed = List.copyOf(worker.tasks.subList(1, 3));
         worker.received = worker.tasks.get(0).id().grant();
         worker.tasks.clear();
         worker.stream = 99;
@@ -214,7 +218,7 @@ class TaskQueueTest {
         mail.failOver();
         mail.pass(1_000);
         assertThat(worker.offsets()).containsExactly(0L);
-        worker.settle(new Outcome.Reject("invalid"));
+        worker.settle(new TaskAttemptOutcome.Reject("invalid"));
         assertThat(worker.offsets()).containsExactly(1L);
     }
 
@@ -287,7 +291,7 @@ class TaskQueueTest {
         assertThat(drain(worker)).isOne();
         mail.pass(3_000);
 
-        assertThat(mail.letters).extracting(DeadLetter::attempts).containsExactly(0, 3);
+        assertThat(mail.letters).extracting(PendingDeadLetter::attempts).containsExactly(0, 3);
         assertThat(mail.letters.get(1).error()).contains("accepts only");
     }
 
@@ -296,7 +300,7 @@ class TaskQueueTest {
         Client worker = mail.join(1);
         mail.append(0);
         mail.isDeadTopicDown = true;
-        worker.settle(new Outcome.Reject("invalid"));
+        worker.settle(new TaskAttemptOutcome.Reject("invalid"));
         worker.die();
         mail.failOver();
         assertThat(figures().dying()).isOne();
@@ -341,7 +345,7 @@ class TaskQueueTest {
         mail.append(new long[4]);
         Client worker = mail.join(4);
         while (!worker.tasks.isEmpty()) {
-            assertThat(worker.settle(new Outcome.Reject("no"))).isEmpty();
+            assertThat(worker.settle(new TaskAttemptOutcome.Reject("no"))).isEmpty();
         }
         worker.die();
         mail.queue().redrive(mail.deadTopic.id, 3);
@@ -370,12 +374,12 @@ class TaskQueueTest {
     void aRedriveTakesEachDeadLetterOnce() {
         Client worker = mail.join(1);
         mail.append(0);
-        worker.settle(new Outcome.Reject("invalid"));
+        worker.settle(new TaskAttemptOutcome.Reject("invalid"));
         mail.queue().redrive(mail.deadTopic.id, mail.deadTopic.endOffset());
         mail.run();
-        assertThat(worker.tasks).extracting(Dealt::attempt).containsExactly(1);
+        assertThat(worker.tasks).extracting(AssignedTask::attempt).containsExactly(1);
 
-        worker.settle(new Outcome.Reject("still invalid"));
+        worker.settle(new TaskAttemptOutcome.Reject("still invalid"));
         mail.failOver();
         mail.pass(10_000);
         assertThat(worker.tasks).isEmpty();
@@ -436,7 +440,7 @@ class TaskQueueTest {
 
         assertThat(worker.lost).containsExactly(before);
         assertThat(worker.settle(DONE)).contains(LogError.GRANT_LOST);
-        assertThat(worker.tasks).extracting(Dealt::attempt).containsExactly(1);
+        assertThat(worker.tasks).extracting(AssignedTask::attempt).containsExactly(1);
     }
 
     @Test
@@ -480,7 +484,9 @@ class TaskQueueTest {
             QueueTable table = new QueueTable();
             Stream.concat(mail.log.stream(), deletion.stream().limit(written))
                     .forEach(table::apply);
-            Queues next = Queues.begin(table, new Grant(1, 0), mail.memory, mail.now());
+            QueueCoordinatorState next =
+                    QueueCoordinatorState.begin(
+                            table, new TaskGrant(1, 0), mail.memory, mail.now());
             assertThat(next.all()).isEmpty();
             assertThat(next.takeRecords())
                     .containsExactlyInAnyOrderElementsOf(
@@ -492,7 +498,14 @@ class TaskQueueTest {
     void workersAndQueuesAboveTheMemoryAreRefused() {
         mail = new QueueDriver(settings(false, 3, 0, 100), 256 << 10);
         IntStream.range(0, 8).forEach(any -> mail.join(1));
-        Poll ninth = new Poll(new Holder(99, Optional.empty()), 99, 1, 1_000, Grant.NONE, false);
+        WorkerPoll ninth =
+                new WorkerPoll(
+                        new WorkerIdentity(99, Optional.empty()),
+                        99,
+                        1,
+                        1_000,
+                        TaskGrant.NONE,
+                        false);
         SortedMap<PartitionId, LogPosition> starts = new TreeMap<>();
         IntStream.range(0, 6)
                 .forEach(number ->
@@ -539,7 +552,8 @@ class TaskQueueTest {
         QueueDriver mail = new QueueDriver(QueueDriver.settings(false, 3, 0, 100), 64 << 20);
         Client worker = mail.join(1);
         mail.append(0);
-        assertThat(worker.settle(new Outcome.Retry("busy", OptionalLong.of(2_000)))).isEmpty();
+        assertThat(worker.settle(new TaskAttemptOutcome.Retry("busy", OptionalLong.of(2_000))))
+                .isEmpty();
 
         mail.clockBehindMs = 600_000;
         if (failsOver) {

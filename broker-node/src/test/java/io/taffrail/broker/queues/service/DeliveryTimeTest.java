@@ -68,7 +68,7 @@ class DeliveryTimeTest {
                 new TaskContent(
                         "mail",
                         with(DeliveryTime.HEADER_IN_LETTER, NOW_MS + 10).record().toBuilder()
-                                .mergeFrom(with(LetterHeaders.ATTEMPTS, 1).record())
+                                .mergeFrom(with(DeadLetterHeaders.ATTEMPTS, 1).record())
                                 .build());
 
         assertThat(DeliveryTime.ofLetter(letter)).isEqualTo(new DeliveryTime(0, Optional.empty()));

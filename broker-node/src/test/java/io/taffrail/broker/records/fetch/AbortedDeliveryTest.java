@@ -121,13 +121,13 @@ class AbortedDeliveryTest {
 
     @Test
     void eachOffsetBeyondTheCountedRecordsStandsForOne() throws IOException {
-        String[] values = new String[LastRecords.MAX_RECORDS + 5];
+        String[] values = new String[LastRecordsSearch.MAX_RECORDS + 5];
         Arrays.fill(values, "v");
         append(Compression.NONE, COMMITTED, 0, values);
         mark(COMMITTED, new ConfirmedShare(values.length, values.length - 1, 1));
         append(Compression.NONE, OPEN, 0, "open");
 
-        assertThat(last(LastRecords.MAX_RECORDS + 2)).startsWith("3:v");
+        assertThat(last(LastRecordsSearch.MAX_RECORDS + 2)).startsWith("3:v");
     }
 
     @Test

@@ -193,7 +193,7 @@ class DamagedDeliveryTest {
             assertThat(log.visibleEnd()).hasValue(3);
             assertThat(log.ends().orElseThrow().getHighWatermark()).isEqualTo(3);
             assertThat(log.startAt(new StartPoint.AtOffset(2, OptionalInt.empty())))
-                    .isEqualTo(new Start.At(2));
+                    .isEqualTo(new StartPointResult.At(2));
             assertThat(log.findByOffset(2, Runnable::run).join())
                     .isInstanceOfSatisfying(
                             ReadableLog.Search.Failed.class,

@@ -16,7 +16,7 @@ import io.netty.channel.ChannelOption;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.broker.MemoryPlan;
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.records.trace.RequestTraces;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.testing.FakeClusterView;
@@ -96,7 +96,7 @@ final class FetchFixture implements AutoCloseable {
                         new FetchEnvironment(
                                 BROKER_ID,
                                 partitions,
-                                new Forwarding(peers, cluster, timer, readers, Clock.SYSTEM),
+                                new RequestForwarder(peers, cluster, timer, readers, Clock.SYSTEM),
                                 cluster,
                                 readers,
                                 timer,

@@ -18,7 +18,7 @@ import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.broker.testing.FakePartitionLeader;
-import io.taffrail.broker.transport.stream.ByteBudget;
+import io.taffrail.broker.transport.stream.ResponseMemoryBudget;
 import io.taffrail.broker.transport.stream.ServingPath;
 import io.taffrail.broker.transport.stream.ServingPathProbe;
 import io.taffrail.logstore.LogConfig;
@@ -216,7 +216,9 @@ class ServingTest {
             }
             FetchFixture.await(
                     "the budget is used up",
-                    () -> fixture.methods().heldBytes() > budgetBytes - ByteBudget.FLOOR_BYTES);
+                    () ->
+                            fixture.methods().heldBytes()
+                                    > budgetBytes - ResponseMemoryBudget.FLOOR_BYTES);
             FetchReader quick = fixture.read(openAt("a", 0).setEndOffset(40));
             assertThat(quick.batches(40)).isNotEmpty();
             // each client may exceed the budget by one batch, which is larger than the floor

@@ -11,7 +11,7 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
 import io.netty.buffer.ByteBuf;
-import io.taffrail.api.Parts;
+import io.taffrail.api.MessageParts;
 import io.taffrail.api.v1.FetchOpen;
 import io.taffrail.api.v1.FetchRequest;
 import io.taffrail.api.v1.FetchResponse;
@@ -96,7 +96,7 @@ class MergedLinksTest {
     private FetchLink fetchLinkWithTwoSlots() {
         FetchLink link = new FetchLink(leader, tasks::add, new LongAdder());
         link.start();
-        leader.link.onHeaders(Parts.allowed());
+        leader.link.onHeaders(MessageParts.allowed());
         for (String name : List.of("a", "b")) {
             var _ =
                     link.open(
@@ -127,7 +127,7 @@ class MergedLinksTest {
             throws IOException {
         ProduceLink link = new ProduceLink(leader, tasks::add, new LongAdder());
         link.start();
-        leader.link.onHeaders(takesParts ? Parts.allowed() : new Metadata());
+        leader.link.onHeaders(takesParts ? MessageParts.allowed() : new Metadata());
 
         link.send(1, ByteString.EMPTY, ByteString.EMPTY, () -> {});
         link.send(2, ByteString.EMPTY, ByteString.EMPTY, () -> {});
@@ -150,7 +150,7 @@ class MergedLinksTest {
 
         assertThat(leader.received).hasSize(1);
         assertThat(FetchRequest.parseFrom(leader.received.get(0)).getPartsCount()).isEqualTo(2);
-        assertThat(Parts.allowedBy(leader.requestHeaders)).isPositive();
+        assertThat(MessageParts.allowedBy(leader.requestHeaders)).isPositive();
     }
 
     @Test

@@ -30,18 +30,22 @@ class InboundMarshallerTest {
 
     @Test
     void readsAMessageAndItsSize() {
-        Inbound<ProduceRequest> inbound =
+        InboundMessage<ProduceRequest> inbound =
                 marshaller.parse(
                         ProtoUtils.marshaller(ProduceRequest.getDefaultInstance()).stream(REQUEST));
-        assertThat(inbound).isEqualTo(new Inbound.Message<>(REQUEST, REQUEST.toByteString()));
+        assertThat(inbound)
+                .isEqualTo(new InboundMessage.Message<>(REQUEST, REQUEST.toByteString()));
     }
 
     @Test
     void recordsAreAViewOfWhatWasReadAndNoCopy() throws IOException {
         byte[] bytes = REQUEST.toByteArray();
-        Inbound<ProduceRequest> inbound = marshaller.parse(new ByteArrayInputStream(bytes));
+        InboundMessage<ProduceRequest> inbound = marshaller.parse(new ByteArrayInputStream(bytes));
         ByteString records =
-                ((Inbound.Message<ProduceRequest>) inbound).value().getBatches(0).getRecords();
+                ((InboundMessage.Message<ProduceRequest>) inbound)
+                        .value()
+                        .getBatches(0)
+                        .getRecords();
         List<Integer> arrayLengths = new ArrayList<>();
         UnsafeByteOperations.unsafeWriteTo(records, new ArrayLengths(arrayLengths));
         assertThat(arrayLengths).containsExactly(bytes.length);
@@ -56,9 +60,9 @@ class InboundMarshallerTest {
     void aTruncatedMessageIsMalformedOrShorter(@ForAll int at) {
         byte[] whole = REQUEST.toByteArray();
         int length = Math.floorMod(at, whole.length);
-        Inbound<ProduceRequest> inbound =
+        InboundMessage<ProduceRequest> inbound =
                 marshaller.parse(new ByteArrayInputStream(whole, 0, length));
-        if (inbound instanceof Inbound.Message<ProduceRequest> message) {
+        if (inbound instanceof InboundMessage.Message<ProduceRequest> message) {
             assertThat(message.value()).isNotEqualTo(REQUEST);
             assertThat(message.bytes()).isEqualTo(length);
         }

@@ -15,7 +15,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.NewRecord;
-import io.taffrail.broker.records.forward.Forwarding;
+import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.records.trace.RequestTraces;
 import io.taffrail.broker.replication.api.PartitionLookup;
 import io.taffrail.broker.security.NamedCallers;
@@ -58,7 +58,7 @@ final class ProduceFixture {
     final CountingObserver observer = new CountingObserver();
     final GatedExecutor worker;
     final ProduceMethods methods;
-    final Forwarding forwarding;
+    final RequestForwarder forwarding;
     final Server server;
     final ManagedChannel channel;
 
@@ -82,7 +82,7 @@ final class ProduceFixture {
         cluster.apply(
                 new MetadataChange.FeatureLevelChanged(FeatureLevel.MAX),
                 TestImages.broker(BROKER_ID, "broker-3"));
-        forwarding = new Forwarding(peers, cluster, timer, worker, Clock.SYSTEM);
+        forwarding = new RequestForwarder(peers, cluster, timer, worker, Clock.SYSTEM);
         ProduceServices services =
                 new ProduceServices(
                         BROKER_ID,

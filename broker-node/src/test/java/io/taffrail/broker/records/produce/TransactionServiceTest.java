@@ -17,16 +17,16 @@ import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.Writer;
 import io.taffrail.broker.coordinator.WriterAccess;
-import io.taffrail.broker.replication.api.LeaderShares;
+import io.taffrail.broker.replication.api.LeaderTransactionParts;
 import io.taffrail.broker.testing.FakePartitionLeader;
 import io.taffrail.broker.transactions.service.TransactionService;
+import io.taffrail.logstore.transaction.OpenTransactionPart;
 import io.taffrail.logstore.transaction.TransactionId;
-import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.model.Clock;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
-import io.taffrail.model.ReportedShare;
+import io.taffrail.model.ReportedTransactionPart;
 import io.taffrail.model.batch.WriterIds;
 import io.taffrail.model.cluster.MetadataImage;
 import java.io.IOException;
@@ -141,32 +141,32 @@ class TransactionServiceTest {
     }
 
     /** Leader that confirms every share, with this size. */
-    private record ShareOf(long bytes) implements LeaderShares {
+    private record ShareOf(long bytes) implements LeaderTransactionParts {
         @Override
-        public ReportedShare report(long writerId) {
+        public ReportedTransactionPart report(long writerId) {
             throw new UnsupportedOperationException();
         }
 
         @Override
         public CompletableFuture<Void> end(
-                long writerId, ReportedShare share, boolean commits, Duration timeout) {
+                long writerId, ReportedTransactionPart share, boolean commits, Duration timeout) {
             throw new UnsupportedOperationException();
         }
 
         @Override
-        public CompletableFuture<UndecidedShare> confirm(
+        public CompletableFuture<OpenTransactionPart> confirm(
                 TransactionId id, int recordCount, Duration timeout) {
             return CompletableFuture.completedFuture(
-                    new UndecidedShare(id.writerId(), id.number(), 0, 0, 1, 1, 1, bytes, 0));
+                    new OpenTransactionPart(id.writerId(), id.number(), 0, 0, 1, 1, 1, bytes, 0));
         }
 
         @Override
-        public List<UndecidedShare> open() {
+        public List<OpenTransactionPart> open() {
             return List.of();
         }
 
         @Override
-        public Optional<UndecidedShare> find(TransactionId id) {
+        public Optional<OpenTransactionPart> find(TransactionId id) {
             return Optional.empty();
         }
 

@@ -40,8 +40,9 @@ class WaitingCallsTest {
 
     @Test
     void onlyALimitedNumberWaitsForNewIds() {
-        ProducerIds ids = new ProducerIds(fixture.controller, Duration.ofSeconds(10), () -> 0);
-        for (int i = 0; i < ProducerIds.MAX_WAITERS; i++) {
+        ProducerIdAllocator ids =
+                new ProducerIdAllocator(fixture.controller, Duration.ofSeconds(10), () -> 0);
+        for (int i = 0; i < ProducerIdAllocator.MAX_WAITERS; i++) {
             assertThat(ids.next()).isNotDone();
         }
         assertThatThrownBy(() -> ids.next().getNow(0L)).hasMessageContaining("retry later");
@@ -51,12 +52,13 @@ class WaitingCallsTest {
     void onlyALimitedNumberWaitsForTheCheckOfAnId() {
         ScheduledExecutorService timer = Executors.newSingleThreadScheduledExecutor();
         try {
-            AllocatedIds ids = new AllocatedIds(fixture.controller, timer, Clock.SYSTEM);
+            AllocatedProducerIds ids =
+                    new AllocatedProducerIds(fixture.controller, timer, Clock.SYSTEM);
             // Some wait for the question in progress, and the others for the next one.
             assertThat(
                             Stream.generate(() -> ids.find(7).getNow(null))
-                                    .limit(2L * ProducerIds.MAX_WAITERS + 1))
-                    .contains(AllocatedIds.Answer.TOO_MANY_WAITERS);
+                                    .limit(2L * ProducerIdAllocator.MAX_WAITERS + 1))
+                    .contains(AllocatedProducerIds.Answer.TOO_MANY_WAITERS);
         } finally {
             timer.shutdownNow();
         }
@@ -116,7 +118,8 @@ class WaitingCallsTest {
                                 .setFirstProducerId(lowest.get())
                                 .setCount(1_000)
                                 .build()));
-        ProducerIds ids = new ProducerIds(fixture.controller, Duration.ofSeconds(10), lowest::get);
+        ProducerIdAllocator ids =
+                new ProducerIdAllocator(fixture.controller, Duration.ofSeconds(10), lowest::get);
         assertThat(ids.next().join()).isEqualTo(1);
 
         lowest.set(5_000);

@@ -146,16 +146,16 @@ final class LeaderScript {
         return this;
     }
 
-    FollowerOpen openOf(int brokerId, long end) {
+    FollowerOpenRequest openOf(int brokerId, long end) {
         return open(brokerId, end, directory(brokerId));
     }
 
-    FollowerOpen openFromOtherDirectory(int brokerId, long end) {
+    FollowerOpenRequest openFromOtherDirectory(int brokerId, long end) {
         return open(brokerId, end, directory(99));
     }
 
-    private FollowerOpen open(int brokerId, long end, DirectoryId directory) {
-        return new FollowerOpen(
+    private FollowerOpenRequest open(int brokerId, long end, DirectoryId directory) {
+        return new FollowerOpenRequest(
                 brokerId,
                 brokerEpoch(brokerId),
                 ++nextSubscription,
@@ -168,7 +168,7 @@ final class LeaderScript {
     }
 
     LeaderScript open(int brokerId, long end) {
-        FollowerOpen open = openOf(brokerId, end);
+        FollowerOpenRequest open = openOf(brokerId, end);
         if (state.mayOpen(open) != LeaderState.Opened.YES) {
             throw new AssertionError(state.mayOpen(open));
         }

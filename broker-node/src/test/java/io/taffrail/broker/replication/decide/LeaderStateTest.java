@@ -104,7 +104,7 @@ class LeaderStateTest {
     @Test
     void refusesAnOpenThatCameLate() {
         script.lead(List.of(1, 2), 2, 10, 10).open(2, 10);
-        FollowerOpen late = script.openOf(2, 10);
+        FollowerOpenRequest late = script.openOf(2, 10);
         script.open(2, 10);
         assertThat(script.state().mayOpen(late)).isEqualTo(LeaderState.Opened.PASSED);
     }
@@ -112,7 +112,7 @@ class LeaderStateTest {
     @Test
     void refusesAFollowerThatWasRegisteredAgain() {
         script.lead(List.of(1, 2), 2, 10, 10).open(2, 10).append(20).durable(20);
-        FollowerOpen old = script.openOf(2, 20);
+        FollowerOpenRequest old = script.openOf(2, 20);
         script.registeredAgain(2);
         assertThat(script.state().mayOpen(old)).isEqualTo(LeaderState.Opened.STALE_BROKER);
         script.acknowledge(2, 20);
@@ -388,7 +388,7 @@ class LeaderStateTest {
         long later = Duration.ofDays(1).toNanos();
         assertThat(script.state().takeProposal(0, later)).isEmpty();
         assertThat(script.state().standings(2 * later))
-                .extracting(LeaderState.Standing::behindNanos)
+                .extracting(LeaderState.FollowerPosition::behindNanos)
                 .containsOnly(0L);
     }
 }

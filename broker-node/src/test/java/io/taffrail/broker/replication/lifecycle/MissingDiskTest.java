@@ -47,7 +47,7 @@ class MissingDiskTest {
     private Server controller;
     private ControllerChannels channels;
     private DataDirectory directory;
-    private BrokerSession session;
+    private BrokerLifecycle session;
 
     private final class Controller extends ControllerServiceGrpc.ControllerServiceImplBase {
         @Override
@@ -95,7 +95,7 @@ class MissingDiskTest {
                         directory,
                         channels,
                         () ->
-                                new BrokerSession.Health(
+                                new BrokerLifecycle.Health(
                                         false, false, false, false, List.of(), List.of(), Set.of()),
                         death::complete,
                         thread,

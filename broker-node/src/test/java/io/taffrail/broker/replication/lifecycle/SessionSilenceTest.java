@@ -28,8 +28,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests on virtual time when a broker leaves a controller that does not answer (P6). */
 class SessionSilenceTest {
-    private static final BrokerSession.Health READY =
-            new BrokerSession.Health(true, false, false, false, List.of(), List.of(), Set.of());
+    private static final BrokerLifecycle.Health READY =
+            new BrokerLifecycle.Health(true, false, false, false, List.of(), List.of(), Set.of());
     private static final SessionResponse STILL_FENCED =
             SessionResponse.newBuilder()
                     .setClusterId("c")
@@ -125,7 +125,7 @@ class SessionSilenceTest {
                         .executor("session");
         try (DataDirectory directory =
                         DataDirectory.open(new NioFileSystem(), folder.resolve("data"), 1);
-                BrokerSession session =
+                BrokerLifecycle session =
                         TestSessions.of(
                                 directory,
                                 new ControllerChannels(

@@ -22,10 +22,10 @@ final class TestSessions {
     private TestSessions() {}
 
     /** Returns a session of broker 1 that is not started, and that no controller may refuse. */
-    static BrokerSession of(
+    static BrokerLifecycle of(
             DataDirectory directory,
             ControllerChannels channels,
-            Supplier<BrokerSession.Health> health,
+            Supplier<BrokerLifecycle.Health> health,
             ScheduledExecutorService executor,
             Duration heartbeatInterval) {
         return of(
@@ -40,14 +40,14 @@ final class TestSessions {
     }
 
     /** Returns a session of broker 1 that is not started. */
-    static BrokerSession of(
+    static BrokerLifecycle of(
             DataDirectory directory,
             ControllerChannels channels,
-            Supplier<BrokerSession.Health> health,
+            Supplier<BrokerLifecycle.Health> health,
             Consumer<String> refused,
             ScheduledExecutorService executor,
             Duration heartbeatInterval) {
-        return new BrokerSession(
+        return new BrokerLifecycle(
                 new BrokerIdentity(
                         1,
                         new UUID(1, 2),

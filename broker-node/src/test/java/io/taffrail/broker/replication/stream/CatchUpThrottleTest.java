@@ -16,7 +16,7 @@ class CatchUpThrottleTest {
 
     /** Returns the bytes that a stream gets in {@code seconds} if it always asks for more. */
     private long taken(CatchUpThrottle throttle, int seconds) {
-        CatchUpThrottle.Share share = throttle.newShare();
+        CatchUpThrottle.StreamAllowance share = throttle.newShare();
         long taken = 0;
         for (int i = 0; i < seconds * 10; i++) {
             clock.advance(Duration.ofMillis(100));
@@ -47,7 +47,7 @@ class CatchUpThrottleTest {
     void letsNothingPileUpWhileNobodyAsks() {
         CatchUpThrottle throttle = new CatchUpThrottle(clock, 4 * MIB);
         clock.advance(Duration.ofHours(1));
-        CatchUpThrottle.Share share = throttle.newShare();
+        CatchUpThrottle.StreamAllowance share = throttle.newShare();
         assertThat(share.take(100 * MIB) + share.take(100 * MIB) + share.take(100 * MIB))
                 .isLessThanOrEqualTo(MIB);
     }
@@ -91,7 +91,7 @@ class CatchUpThrottleTest {
     @Test
     void aLowerLimitCancelsALargeReservation() {
         CatchUpThrottle throttle = new CatchUpThrottle(clock, 100 * MIB);
-        CatchUpThrottle.Share share = throttle.newShare();
+        CatchUpThrottle.StreamAllowance share = throttle.newShare();
         assertThat(share.take(8 * MIB)).isZero();
         throttle.setBytesPerSecond(1_000);
         clock.advance(Duration.ofSeconds(1));

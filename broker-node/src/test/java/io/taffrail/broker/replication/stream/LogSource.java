@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.stream;
 
-import io.taffrail.broker.Subscription;
-import io.taffrail.broker.replication.api.OpenOutcome;
-import io.taffrail.broker.replication.api.ReplicaMarks;
+import io.taffrail.broker.ListenerRegistration;
+import io.taffrail.broker.replication.api.FollowerOpenOutcome;
+import io.taffrail.broker.replication.api.LeaderOffsets;
 import io.taffrail.broker.replication.api.ReplicaSubscription;
 import io.taffrail.broker.replication.api.ReplicationSource;
-import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
 import io.taffrail.broker.transport.stream.LogQueues;
 import io.taffrail.logstore.LogReadResult;
 import io.taffrail.logstore.PartitionLog;
@@ -33,7 +33,7 @@ final class LogSource implements ReplicationSource {
     private final LogQueues queues = new LogQueues(ForkJoinPool.commonPool());
     private final int leaderEpoch;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-    private final List<FollowerOpen> opens = new CopyOnWriteArrayList<>();
+    private final List<FollowerOpenRequest> opens = new CopyOnWriteArrayList<>();
     private final List<Long> acknowledged = new CopyOnWriteArrayList<>();
     private final List<Long> badEntries = new CopyOnWriteArrayList<>();
     private volatile long current = -1; // the current subscription
@@ -94,7 +94,7 @@ final class LogSource implements ReplicationSource {
         return log;
     }
 
-    List<FollowerOpen> opens() {
+    List<FollowerOpenRequest> opens() {
         return opens;
     }
 
@@ -129,17 +129,18 @@ final class LogSource implements ReplicationSource {
     }
 
     @Override
-    public synchronized OpenOutcome open(FollowerOpen open) {
+    public synchronized FollowerOpenOutcome open(FollowerOpenRequest open) {
         opens.add(open);
         if (ended.or(() -> refusal).isPresent()) {
-            return new OpenOutcome.Refused(ended.or(() -> refusal).get());
+            return new FollowerOpenOutcome.Refused(ended.or(() -> refusal).get());
         }
         if (open.subscription() <= current) {
-            return new OpenOutcome.Refused(LogFailure.of(LogError.STALE_EPOCH, "an older open"));
+            return new FollowerOpenOutcome.Refused(
+                    LogFailure.of(LogError.STALE_EPOCH, "an older open"));
         }
         if (open.logEndOffset() < log.logStartOffset()) {
             try {
-                return new OpenOutcome.Restart(log.restartPoint());
+                return new FollowerOpenOutcome.Restart(log.restartPoint());
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
@@ -147,20 +148,20 @@ final class LogSource implements ReplicationSource {
         if (open.lastEpoch().isPresent()) {
             Optional<OffsetAndEpoch> end = log.endOfEpoch(open.lastEpoch().getAsInt());
             if (end.isEmpty()) {
-                return new OpenOutcome.Diverged(OptionalInt.empty(), log.logStartOffset());
+                return new FollowerOpenOutcome.Diverged(OptionalInt.empty(), log.logStartOffset());
             }
             if (end.get().leaderEpoch() != open.lastEpoch().getAsInt()
                     || end.get().offset() < open.logEndOffset()) {
-                return new OpenOutcome.Diverged(
+                return new FollowerOpenOutcome.Diverged(
                         OptionalInt.of(end.get().leaderEpoch()), end.get().offset());
             }
         }
         current = open.subscription();
-        return new OpenOutcome.Accepted(new OneSubscription(open.subscription()));
+        return new FollowerOpenOutcome.Accepted(new OneSubscription(open.subscription()));
     }
 
     @Override
-    public Subscription subscribeReplication(Runnable listener) {
+    public ListenerRegistration subscribeReplication(Runnable listener) {
         Runnable own = new Runnable() { // a new object, because lambdas may be shared
                     @Override
                     public void run() {
@@ -219,8 +220,8 @@ final class LogSource implements ReplicationSource {
         public void served(long bytes) {}
 
         @Override
-        public ReplicaMarks marks() {
-            return new ReplicaMarks(
+        public LeaderOffsets marks() {
+            return new LeaderOffsets(
                     OptionalLong.of(log.highWatermark()), log.logStartOffset(), 0, 0);
         }
 

@@ -3,10 +3,10 @@ package io.taffrail.broker.replication.stream;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.Subscription;
-import io.taffrail.broker.replication.api.ReplicaMarks;
+import io.taffrail.broker.ListenerRegistration;
+import io.taffrail.broker.replication.api.LeaderOffsets;
 import io.taffrail.broker.replication.api.ReplicationTarget;
-import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
 import io.taffrail.logstore.FollowerAppendResult;
 import io.taffrail.logstore.LogListener;
 import io.taffrail.logstore.PartitionLog;
@@ -45,7 +45,7 @@ final class LogTarget implements ReplicationTarget, LogListener {
     private final int leaderId;
     private volatile int leaderEpoch;
     private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
-    private final List<ReplicaMarks> marks = new CopyOnWriteArrayList<>();
+    private final List<LeaderOffsets> marks = new CopyOnWriteArrayList<>();
     private final AtomicInteger callers = new AtomicInteger();
     private volatile boolean calledTwiceAtOnce;
     private volatile long subscription = -1;
@@ -117,7 +117,7 @@ final class LogTarget implements ReplicationTarget, LogListener {
         return log;
     }
 
-    List<ReplicaMarks> marks() {
+    List<LeaderOffsets> marks() {
         return marks;
     }
 
@@ -170,11 +170,11 @@ final class LogTarget implements ReplicationTarget, LogListener {
     }
 
     @Override
-    public CompletableFuture<FollowerOpen> open() {
+    public CompletableFuture<FollowerOpenRequest> open() {
         return alone(() -> {
             subscription = SUBSCRIPTIONS.incrementAndGet();
-            FollowerOpen open =
-                    new FollowerOpen(
+            FollowerOpenRequest open =
+                    new FollowerOpenRequest(
                             ReplicationFixture.FOLLOWER,
                             ReplicationFixture.FOLLOWER_EPOCH,
                             subscription,
@@ -248,7 +248,7 @@ final class LogTarget implements ReplicationTarget, LogListener {
     }
 
     @Override
-    public void marks(long ofSubscription, ReplicaMarks news) {
+    public void marks(long ofSubscription, LeaderOffsets news) {
         var _ =
                 alone(() -> {
                     marks.add(news);
@@ -264,13 +264,13 @@ final class LogTarget implements ReplicationTarget, LogListener {
     }
 
     @Override
-    public Vouched vouched() {
-        return new Vouched(
+    public AcknowledgedState vouched() {
+        return new AcknowledgedState(
                 subscription, log.durableEndOffset(), log.logStartOffset(), 0, hasReaders);
     }
 
     @Override
-    public Subscription subscribe(Runnable listener) {
+    public ListenerRegistration subscribe(Runnable listener) {
         Runnable own = new Runnable() { // a new object, because lambdas may be shared
                     @Override
                     public void run() {

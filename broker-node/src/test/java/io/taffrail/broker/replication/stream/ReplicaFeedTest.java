@@ -133,7 +133,9 @@ class ReplicaFeedTest {
         RawFollower follower =
                 RawFollower.connect(
                         fixture.channel(),
-                        RawFollower.stream().setTrafficClass(Traffic.CATCH_UP.toProto()).build(),
+                        RawFollower.stream()
+                                .setTrafficClass(ReplicationTrafficClass.CATCH_UP.toProto())
+                                .build(),
                         0);
         follower.open(0, 1, partition(0), 0);
         follower.open(1, 1, partition(1), 0);

@@ -10,7 +10,7 @@ import io.taffrail.api.internal.v1.ReplicaStreamOpen;
 import io.taffrail.api.internal.v1.ReplicateResponse;
 import io.taffrail.api.internal.v1.SubscriptionOpen;
 import io.taffrail.api.internal.v1.TrafficClass;
-import io.taffrail.broker.replication.api.ReplicaMarks;
+import io.taffrail.broker.replication.api.LeaderOffsets;
 import io.taffrail.broker.transport.stream.EntryHeaders;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.batch.RecordBatchLayout;
@@ -207,7 +207,7 @@ class ReplicaFetcherTest {
         call.marks(open.toBuilder().setSubscription(open.getSubscription() - 1).build(), 7, 0);
         call.marks(open, 9, 0);
         await("marks arrive", () -> !target.marks().isEmpty());
-        assertThat(target.marks()).containsExactly(new ReplicaMarks(OptionalLong.of(9), 0, 0, 0));
+        assertThat(target.marks()).containsExactly(new LeaderOffsets(OptionalLong.of(9), 0, 0, 0));
     }
 
     @Test

@@ -64,7 +64,8 @@ final class ReplicationFixture implements AutoCloseable {
     private final CatchUpThrottle throttle =
             new CatchUpThrottle(Clock.SYSTEM, CatchUpThrottle.UNLIMITED);
     private final ReplicaFetchers fetchers;
-    private final Map<Traffic, ManagedChannel> channels = new EnumMap<>(Traffic.class);
+    private final Map<ReplicationTrafficClass, ManagedChannel> channels =
+            new EnumMap<>(ReplicationTrafficClass.class);
     private final List<LogSource> led = new ArrayList<>();
     private final List<LogTarget> followed = new ArrayList<>();
     private Optional<Server> server = Optional.empty();
@@ -146,7 +147,7 @@ final class ReplicationFixture implements AutoCloseable {
         channels.clear();
     }
 
-    private synchronized Optional<Channel> channel(int brokerId, Traffic traffic) {
+    private synchronized Optional<Channel> channel(int brokerId, ReplicationTrafficClass traffic) {
         assertThat(brokerId).isEqualTo(LEADER);
         return server.map(running -> channels.computeIfAbsent(traffic, key -> connect(running)));
     }
@@ -160,7 +161,7 @@ final class ReplicationFixture implements AutoCloseable {
 
     /** Returns a channel to the leader for use by the test. */
     synchronized Channel channel() {
-        return channel(LEADER, Traffic.IN_SYNC).orElseThrow();
+        return channel(LEADER, ReplicationTrafficClass.IN_SYNC).orElseThrow();
     }
 
     FakeClusterView cluster() {

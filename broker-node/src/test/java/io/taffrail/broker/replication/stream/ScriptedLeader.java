@@ -17,7 +17,7 @@ import io.taffrail.api.internal.v1.SubscriptionClose;
 import io.taffrail.api.internal.v1.SubscriptionOpen;
 import io.taffrail.api.internal.v1.SubscriptionOpened;
 import io.taffrail.broker.testing.FakeClusterView;
-import io.taffrail.broker.transport.stream.ByteBudget;
+import io.taffrail.broker.transport.stream.ResponseMemoryBudget;
 import io.taffrail.broker.transport.stream.StreamResponse;
 import io.taffrail.broker.transport.stream.StreamResponseMarshaller;
 import java.util.List;
@@ -126,8 +126,11 @@ final class ScriptedLeader {
 
         void push(ReplicateResponse.Builder run, List<byte[]> entries) {
             ByteBuf bytes = Unpooled.wrappedBuffer(entries.toArray(new byte[0][]));
-            ByteBudget.Charge charge =
-                    new ByteBudget(Long.MAX_VALUE, change -> {}).share().reserve(1).orElseThrow();
+            ResponseMemoryBudget.Charge charge =
+                    new ResponseMemoryBudget(Long.MAX_VALUE, change -> {})
+                            .share()
+                            .reserve(1)
+                            .orElseThrow();
             send(StreamResponse.of(run.build(), bytes, charge));
         }
 

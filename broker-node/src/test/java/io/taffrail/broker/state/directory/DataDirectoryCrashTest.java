@@ -3,7 +3,7 @@ package io.taffrail.broker.state.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.logstore.recovery.CleanMark;
+import io.taffrail.logstore.recovery.CleanShutdownMarker;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.testsupport.PowerCut;
@@ -186,7 +186,8 @@ final class DataDirectoryCrashTest {
     @ParameterizedTest
     @MethodSource("crashes")
     void hasNoCleanMarkOrTheWholeOne(StopMode mode, PowerCut cut) throws IOException {
-        CleanMark mark = new CleanMark(5, Map.of("orders-0", 12L, "orders-1", 0L));
+        CleanShutdownMarker mark =
+                new CleanShutdownMarker(5, Map.of("orders-0", 12L, "orders-1", 0L));
         crashAtEach(
                 mode,
                 cut,

@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
 import io.taffrail.logstore.files.SmallFile;
-import io.taffrail.logstore.recovery.CleanMark;
+import io.taffrail.logstore.recovery.CleanShutdownMarker;
 import io.taffrail.model.BrokenInvariantException;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.FeatureLevel;
@@ -117,7 +117,7 @@ final class DataDirectoryTest {
 
     @Test
     void takesTheCleanMarkOnce() throws IOException {
-        CleanMark mark = new CleanMark(17, Map.of("orders-0", 12L));
+        CleanShutdownMarker mark = new CleanShutdownMarker(17, Map.of("orders-0", 12L));
         try (DataDirectory directory = open(3)) {
             directory.writeCleanMark(mark);
         }
@@ -131,7 +131,7 @@ final class DataDirectoryTest {
 
     @Test
     void leavesTheCleanMarkToTheNodeThatWroteIt() throws IOException {
-        CleanMark mark = new CleanMark(17, Map.of());
+        CleanShutdownMarker mark = new CleanShutdownMarker(17, Map.of());
         try (DataDirectory directory = open(3)) {
             directory.writeCleanMark(mark);
         }

@@ -8,7 +8,7 @@ import java.util.Optional;
 /**
  * Machine that can be restarted, and whose disk can be attached again. No other process runs on it.
  */
-public final class SimulatedMachine implements Machine {
+public final class SimulatedMachine implements HostMachine {
     private int boots = 1;
     private int attachments = 1;
 

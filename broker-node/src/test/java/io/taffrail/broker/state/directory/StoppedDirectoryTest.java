@@ -3,7 +3,7 @@ package io.taffrail.broker.state.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.logstore.recovery.CleanMark;
+import io.taffrail.logstore.recovery.CleanShutdownMarker;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.SimulatedClock;
 import io.taffrail.testsupport.SimulatedDisk;
@@ -32,7 +32,7 @@ final class StoppedDirectoryTest {
         try (DataDirectory directory = start(disk)) {
             directory.joinCluster(FORMER);
             directory.storeBrokerEpoch(5);
-            directory.writeCleanMark(new CleanMark(5, Map.of()));
+            directory.writeCleanMark(new CleanShutdownMarker(5, Map.of()));
             writeRaft(disk, directory.raftDirectory(), FORMER);
             disk.syncDirectory(DIRECTORY);
         }

@@ -25,7 +25,8 @@ final class StrayLogsTest {
     private static final String NAME = "orders-0.00000000-0000-0001-0000-000000000002";
     private static final Path LOG = DIRECTORY.resolve("logs").resolve(NAME);
     private static final Duration HOUR = Duration.ofHours(1);
-    private static final StrayRule BY_AGE = new StrayRule(MetadataImage.EMPTY, 1, 1, true);
+    private static final StrayDeletionRule BY_AGE =
+            new StrayDeletionRule(MetadataImage.EMPTY, 1, 1, true);
 
     private final SimulatedClock clock = new SimulatedClock();
 
@@ -74,7 +75,8 @@ final class StrayLogsTest {
             directory.renameToStray(LOG);
             assertThat(disk.exists(LOG)).isFalse();
             assertThat(directory.strays())
-                    .containsExactly(new Stray(LOG.resolveSibling(NAME + ".stray"), Duration.ZERO));
+                    .containsExactly(
+                            new StrayLog(LOG.resolveSibling(NAME + ".stray"), Duration.ZERO));
             assertThat(directory.restoreStray(NAME)).isTrue();
             assertThat(disk.list(LOG)).hasSize(3);
             assertThat(directory.strays()).isEmpty();

@@ -3,7 +3,7 @@ package io.taffrail.broker.state.metadata;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MetadataVersion;
 import java.time.Duration;
@@ -100,11 +100,12 @@ class ClusterStateTest {
     @Test
     void watchersHearOfChangesOnlyAndUntilTheyLeave() {
         List<Long> heard = new ArrayList<>();
-        Subscription broken =
+        ListenerRegistration broken =
                 cluster.subscribe(image -> {
                     throw new IllegalStateException("a bug in a watcher");
                 });
-        Subscription watching = cluster.subscribe(image -> heard.add(image.version().index()));
+        ListenerRegistration watching =
+                cluster.subscribe(image -> heard.add(image.version().index()));
         cluster.publish(at(1, 1), true);
         cluster.publish(at(1, 2), false);
         cluster.publish(at(1, 3), true);

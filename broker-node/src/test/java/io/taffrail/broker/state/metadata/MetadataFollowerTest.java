@@ -121,7 +121,7 @@ class MetadataFollowerTest {
                         cluster,
                         new NoContact(),
                         new Effects(),
-                        ImageRule.PROTOCOL,
+                        MetadataImageRule.PROTOCOL,
                         Clock.SYSTEM,
                         thread);
         CompletableFuture<MetadataImage> published = new CompletableFuture<>();

@@ -5,7 +5,7 @@ import static io.taffrail.testsupport.EnvironmentFailure.receivedInTime;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Attributes;
-import io.taffrail.broker.Subscription;
+import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.time.Duration;
@@ -33,7 +33,7 @@ class StreamLifetimeTest {
     @Test
     void listenersHearOnceWhyItIsOver() {
         StreamLifetime lifetime = new StreamLifetime();
-        Subscription subscription = lifetime.whenOver(heard::add);
+        ListenerRegistration subscription = lifetime.whenOver(heard::add);
         assertThat(heard).isEmpty();
 
         lifetime.end(OLD);
@@ -72,8 +72,8 @@ class StreamLifetimeTest {
     @Test
     void whoLeftHearsNothingAndTheSameListenerMayStandTwice() {
         StreamLifetime lifetime = new StreamLifetime();
-        Subscription first = lifetime.whenOver(heard::add);
-        Subscription second = lifetime.whenOver(heard::add);
+        ListenerRegistration first = lifetime.whenOver(heard::add);
+        ListenerRegistration second = lifetime.whenOver(heard::add);
         first.close();
 
         lifetime.end(OLD);
@@ -85,11 +85,11 @@ class StreamLifetimeTest {
     @Test
     void oneListenersBugDoesNotKeepOthersFromHearing() {
         StreamLifetime lifetime = new StreamLifetime();
-        Subscription broken =
+        ListenerRegistration broken =
                 lifetime.whenOver(why -> {
                     throw new IllegalStateException("made for this test");
                 });
-        Subscription intact = lifetime.whenOver(heard::add);
+        ListenerRegistration intact = lifetime.whenOver(heard::add);
 
         lifetime.end(OLD);
 

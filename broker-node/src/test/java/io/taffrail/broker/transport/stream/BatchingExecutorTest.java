@@ -36,17 +36,17 @@ class BatchingExecutorTest {
     private Runnable task(String name) {
         return () -> {
             events.add(name);
-            HandOvers.submit(() -> events.add("after " + name));
+            DeferredWakeups.submit(() -> events.add("after " + name));
         };
     }
 
     @Test
     void handOversFollowTheWholeWorkEvenIfOneOfThemFails() {
-        HandOvers.together(() -> {
-            HandOvers.submit(() -> {
+        DeferredWakeups.together(() -> {
+            DeferredWakeups.submit(() -> {
                 throw new RejectedExecutionException();
             });
-            HandOvers.together(task("a"));
+            DeferredWakeups.together(task("a"));
             task("b").run();
         });
         task("c").run();
@@ -60,7 +60,7 @@ class BatchingExecutorTest {
                 BatchingExecutor.afterBatch(task -> {
                     throw new OutOfMemoryError("unable to create native thread");
                 });
-        Thread caller = new Thread(() -> HandOvers.together(() -> full.execute(task("a"))));
+        Thread caller = new Thread(() -> DeferredWakeups.together(() -> full.execute(task("a"))));
         caller.setUncaughtExceptionHandler((thread, thrown) -> events.add(thrown.getMessage()));
 
         caller.start();
@@ -74,7 +74,8 @@ class BatchingExecutorTest {
         timer.shutdown(); // so that it does not take a slow machine for a hang
         BatchingExecutor executor = new BatchingExecutor(Runnable::run, timer, standing);
 
-        HandOvers.together(() -> List.of("a", "b").forEach(name -> executor.execute(task(name))));
+        DeferredWakeups.together(
+                () -> List.of("a", "b").forEach(name -> executor.execute(task(name))));
 
         assertThat(events).containsExactly("a", "b", "after a", "after b");
     }
@@ -149,7 +150,7 @@ class BatchingExecutorTest {
         BatchingExecutor executor = new BatchingExecutor(Runnable::run, timer, standing);
         Executor reads = BatchingExecutor.forReads(executor);
 
-        HandOvers.together(() -> {
+        DeferredWakeups.together(() -> {
             List.of("a", "b", "c").forEach(name -> executor.execute(task(name)));
             List.of("v", "w", "x", "y", "z").forEach(name -> reads.execute(task(name)));
         });
@@ -161,9 +162,9 @@ class BatchingExecutorTest {
     void anFsyncThatAnAppendAsksForBeginsAfterTheWholeBatch() {
         timer.shutdown();
         BatchingExecutor executor = new BatchingExecutor(Runnable::run, timer, standing);
-        Executor flusher = HandOvers.to(Runnable::run);
+        Executor flusher = DeferredWakeups.to(Runnable::run);
 
-        HandOvers.together(() -> {
+        DeferredWakeups.together(() -> {
             executor.execute(() -> flusher.execute(() -> events.add("fsync")));
             executor.execute(() -> events.add("second append"));
         });

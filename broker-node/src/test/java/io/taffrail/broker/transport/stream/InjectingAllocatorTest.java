@@ -18,7 +18,8 @@ class InjectingAllocatorTest {
     private static final int LARGE = 2 << 20;
 
     private final InjectingAllocator allocator = new InjectingAllocator(MemoryPlan.ofThisProcess());
-    private final ByteBudget budget = new ByteBudget(Long.MAX_VALUE, change -> {});
+    private final ResponseMemoryBudget budget =
+            new ResponseMemoryBudget(Long.MAX_VALUE, change -> {});
 
     @Test
     void appendsTheEntriesToTheBufferThatTheFramerAskedFor() throws IOException {

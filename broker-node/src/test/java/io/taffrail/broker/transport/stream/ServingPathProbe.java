@@ -45,7 +45,7 @@ public final class ServingPathProbe {
     /** Returns why responses are damaged or copied, or empty if all is well. */
     public static Optional<String> problem() throws IOException {
         InjectingAllocator allocator = new InjectingAllocator(MemoryPlan.ofThisProcess());
-        ByteBudget budget = new ByteBudget(Long.MAX_VALUE, change -> {});
+        ResponseMemoryBudget budget = new ResponseMemoryBudget(Long.MAX_VALUE, change -> {});
         Server server =
                 NettyServerBuilder.forAddress(
                                 new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
@@ -68,7 +68,7 @@ public final class ServingPathProbe {
     }
 
     private static ServerServiceDefinition service(
-            InjectingAllocator allocator, ByteBudget budget) {
+            InjectingAllocator allocator, ResponseMemoryBudget budget) {
         MethodDescriptor<FetchRequest, StreamResponse> method =
                 LogServiceGrpc.getFetchMethod().toBuilder(
                                 LogServiceGrpc.getFetchMethod().getRequestMarshaller(),
@@ -84,13 +84,13 @@ public final class ServingPathProbe {
     private static ServerCall.Listener<FetchRequest> answerAll(
             ServerCall<FetchRequest, StreamResponse> call,
             InjectingAllocator allocator,
-            ByteBudget budget) {
+            ResponseMemoryBudget budget) {
         call.request(2);
         call.sendHeaders(new Metadata());
         return new ServerCall.Listener<>() {
             @Override
             public void onHalfClose() {
-                ByteBudget.Share share = budget.share();
+                ResponseMemoryBudget.ClientAllowance share = budget.share();
                 for (int recordBytes : RECORD_BYTES) {
                     ByteBuf entry = sampleEntry(allocator, recordBytes);
                     try (StreamResponse answer =

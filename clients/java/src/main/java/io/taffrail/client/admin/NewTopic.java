@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.admin;
 
-import io.taffrail.client.connection.Mistakes;
+import io.taffrail.client.connection.ArgumentChecks;
 import io.taffrail.model.TopicPartition;
 import java.util.List;
 import java.util.Map;
@@ -30,8 +30,8 @@ public record NewTopic(
         boolean validateOnly) {
     public NewTopic {
         TopicPartition.requireTopicName(topic);
-        partitionCount.ifPresent(count -> Mistakes.ofZero("partitionCount", count));
-        replicationFactor.ifPresent(factor -> Mistakes.ofZero("replicationFactor", factor));
+        partitionCount.ifPresent(count -> ArgumentChecks.ofZero("partitionCount", count));
+        replicationFactor.ifPresent(factor -> ArgumentChecks.ofZero("replicationFactor", factor));
         configs = new TreeMap<>(configs);
         assignments = assignments.stream().map(List::copyOf).toList();
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.admin;
 
-import io.taffrail.client.connection.Mistakes;
+import io.taffrail.client.connection.ArgumentChecks;
 import java.time.Duration;
 
 /**
@@ -48,25 +48,25 @@ public record QueueSettings(
     }
 
     public QueueSettings withMaxAttempts(int value) {
-        Mistakes.ofZero("maxAttempts", value);
+        ArgumentChecks.ofZero("maxAttempts", value);
         return new QueueSettings(
                 topic, deadTopic, ordered, value, backoff, maxBackoff, timeout, delay, maxOpen);
     }
 
     public QueueSettings withBackoff(Duration value) {
-        Mistakes.ofZero("backoff in milliseconds", value.toMillis());
+        ArgumentChecks.ofZero("backoff in milliseconds", value.toMillis());
         return new QueueSettings(
                 topic, deadTopic, ordered, maxAttempts, value, maxBackoff, timeout, delay, maxOpen);
     }
 
     public QueueSettings withMaxBackoff(Duration value) {
-        Mistakes.ofZero("maxBackoff in milliseconds", value.toMillis());
+        ArgumentChecks.ofZero("maxBackoff in milliseconds", value.toMillis());
         return new QueueSettings(
                 topic, deadTopic, ordered, maxAttempts, backoff, value, timeout, delay, maxOpen);
     }
 
     public QueueSettings withTimeout(Duration value) {
-        Mistakes.ofZero("timeout in milliseconds", value.toMillis());
+        ArgumentChecks.ofZero("timeout in milliseconds", value.toMillis());
         return new QueueSettings(
                 topic, deadTopic, ordered, maxAttempts, backoff, maxBackoff, value, delay, maxOpen);
     }
@@ -85,7 +85,7 @@ public record QueueSettings(
     }
 
     public QueueSettings withMaxOpen(int value) {
-        Mistakes.ofZero("maxOpen", value);
+        ArgumentChecks.ofZero("maxOpen", value);
         return new QueueSettings(
                 topic, deadTopic, ordered, maxAttempts, backoff, maxBackoff, timeout, delay, value);
     }

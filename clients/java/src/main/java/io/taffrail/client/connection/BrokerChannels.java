@@ -5,7 +5,7 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.netty.channel.ChannelOption;
-import io.taffrail.api.transport.Reconnection;
+import io.taffrail.api.transport.ChannelReconnection;
 import io.taffrail.api.transport.SocketOptions;
 import io.taffrail.api.transport.UnsentCalls;
 import io.taffrail.client.ClientSettings;
@@ -52,7 +52,7 @@ public final class BrokerChannels implements AutoCloseable {
     private static final Duration LONGEST_OUTAGE = Duration.ofSeconds(30);
     private static final Duration CLOSE_TIMEOUT = Duration.ofSeconds(5);
 
-    private record Key(HostPort address, Traffic traffic) {}
+    private record Key(HostPort address, ConnectionPurpose traffic) {}
 
     private record Outage(long untilNanos, Duration length) {}
 
@@ -69,7 +69,7 @@ public final class BrokerChannels implements AutoCloseable {
     private final Map<HostPort, Outage> outages = new ConcurrentHashMap<>();
     private final Map<HostPort, Long> heardNanos = new ConcurrentHashMap<>();
     private final Set<Key> timed = ConcurrentHashMap.newKeySet(); // a check is scheduled
-    private final FetchLanes lanes = new FetchLanes();
+    private final FetchConnectionBalancer lanes = new FetchConnectionBalancer();
     private volatile boolean closed;
 
     public BrokerChannels(ClientSettings settings, Clock clock, ScheduledExecutorService timer) {
@@ -95,7 +95,7 @@ public final class BrokerChannels implements AutoCloseable {
      *
      * @throws IllegalStateException if the client is closed
      */
-    public ManagedChannel channel(HostPort address, Traffic traffic) {
+    public ManagedChannel channel(HostPort address, ConnectionPurpose traffic) {
         Key key = new Key(address, traffic);
         ManagedChannel channel = channels.computeIfAbsent(key, absent -> open(address));
         if (closed) {
@@ -103,10 +103,10 @@ public final class BrokerChannels implements AutoCloseable {
             throw new IllegalStateException("the client is closed");
         }
         // Other calls keep waiting, because a change is not repeated after a broken connection.
-        if (traffic != Traffic.CONTROL && !isConnected(channel)) {
+        if (traffic != ConnectionPurpose.CONTROL && !isConnected(channel)) {
             checkAfter(PATIENCE, key);
         }
-        return Reconnection.prepare(channel);
+        return ChannelReconnection.prepare(channel);
     }
 
     private void checkAfter(Duration delay, Key key) {
@@ -158,7 +158,7 @@ public final class BrokerChannels implements AutoCloseable {
                 .disableRetry() // gRPC must not resend writes unnoticed by the producer (P14)
                 .userAgent(settings.clientId())
                 .maxInboundMessageSize(MAX_MESSAGE_BYTES)
-                .keepAliveTime(Waits.nanos(settings.keepAlive()), TimeUnit.NANOSECONDS)
+                .keepAliveTime(BlockingWaits.nanos(settings.keepAlive()), TimeUnit.NANOSECONDS)
                 .keepAliveTimeout(KEEP_ALIVE_TIMEOUT.toNanos(), TimeUnit.NANOSECONDS)
                 .build();
     }
@@ -173,7 +173,7 @@ public final class BrokerChannels implements AutoCloseable {
         return !heardNanos.isEmpty();
     }
 
-    public FetchLanes lanes() {
+    public FetchConnectionBalancer lanes() {
         return lanes;
     }
 
@@ -211,7 +211,7 @@ public final class BrokerChannels implements AutoCloseable {
         outages.remove(address);
         channels.forEach((key, channel) -> {
             if (key.address().equals(address)) {
-                Reconnection.restart(channel);
+                ChannelReconnection.restart(channel);
             }
         });
     }
@@ -238,7 +238,7 @@ public final class BrokerChannels implements AutoCloseable {
         if (outages.computeIfPresent(address, (key, before) -> next(before)) == null) {
             return true;
         }
-        Probe.ask(this, address, () -> {});
+        BrokerLivenessProbe.ask(this, address, () -> {});
         return false;
     }
 

@@ -40,10 +40,10 @@ public final class ClusterMetadata {
     private static final long LEAST_NANOS_BETWEEN_DOUBTS = Duration.ofSeconds(2).toNanos();
 
     private final BrokerChannels channels;
-    private final Doors doors;
+    private final BrokerChooser doors;
     private final String rack;
     private final ScheduledExecutorService timer;
-    private final Reachability reachability;
+    private final ClusterReachability reachability;
     private final PendingAnswers pending;
 
     private final AtomicReference<MetadataSnapshot> snapshot =
@@ -56,8 +56,8 @@ public final class ClusterMetadata {
 
     // The fields below are used only on the timer thread.
     private final Set<String> watched = new TreeSet<>();
-    private final Map<String, CompletableFuture<TopicInfo>> awaited = new HashMap<>();
-    private final MissingTopics graces = new MissingTopics();
+    private final Map<String, CompletableFuture<KnownTopic>> awaited = new HashMap<>();
+    private final UnknownTopicGrace graces = new UnknownTopicGrace();
     private final Set<String> denied = new HashSet<>();
     private final RetryDelays backoff = new RetryDelays();
     private Watch watch;
@@ -66,7 +66,7 @@ public final class ClusterMetadata {
     ClusterMetadata(
             BrokerChannels channels,
             ScheduledExecutorService timer,
-            Reachability reachability,
+            ClusterReachability reachability,
             PendingAnswers pending,
             ClientSettings settings) {
         this.rack = settings.rack();
@@ -75,15 +75,16 @@ public final class ClusterMetadata {
         this.reachability = reachability;
         this.pending = pending;
         this.doors =
-                new Doors(settings.bootstrap(), () -> snapshot.get().brokers().values(), channels);
+                new BrokerChooser(
+                        settings.bootstrap(), () -> snapshot.get().brokers().values(), channels);
     }
 
-    Doors doors() {
+    BrokerChooser doors() {
         return doors;
     }
 
     /** Returns the known metadata of a topic, or empty if there is none yet. */
-    public Optional<TopicInfo> known(String topic) {
+    public Optional<KnownTopic> known(String topic) {
         return Optional.ofNullable(snapshot.get().topics().get(topic));
     }
 
@@ -91,12 +92,12 @@ public final class ClusterMetadata {
      * Returns the metadata of a topic as soon as it arrives, and keeps it up to date from then on.
      * Fails with UNKNOWN_TOPIC, or if no broker can be reached.
      */
-    public CompletableFuture<TopicInfo> topic(String topic) {
-        Optional<TopicInfo> known = known(topic);
+    public CompletableFuture<KnownTopic> topic(String topic) {
+        Optional<KnownTopic> known = known(topic);
         if (known.isPresent()) {
             return CompletableFuture.completedFuture(known.get());
         }
-        CompletableFuture<TopicInfo> found = pending.track(new CompletableFuture<>());
+        CompletableFuture<KnownTopic> found = pending.track(new CompletableFuture<>());
         timer.execute(() -> await(topic, found));
         return found;
     }
@@ -149,8 +150,8 @@ public final class ClusterMetadata {
     private void probeAny() {
         if (watched.isEmpty()) {
             HostPort address = doors.choose();
-            Probe.ask(channels, address, () -> onSilence(address));
-            schedule(this::probeAny, Probe.SILENCE);
+            BrokerLivenessProbe.ask(channels, address, () -> onSilence(address));
+            schedule(this::probeAny, BrokerLivenessProbe.SILENCE);
         }
     }
 
@@ -159,7 +160,7 @@ public final class ClusterMetadata {
         channels.outageLog()
                 .failed(
                         reachability.unreachable(
-                                Failure.local("the broker does not answer", address)));
+                                RpcFailure.local("the broker does not answer", address)));
     }
 
     /** Returns whether a broker has reported that a watched topic does not exist. */
@@ -167,13 +168,13 @@ public final class ClusterMetadata {
         return missing.contains(topic) && known(topic).isEmpty();
     }
 
-    private void await(String topic, CompletableFuture<TopicInfo> found) {
-        TopicInfo known = snapshot.get().topics().get(topic);
+    private void await(String topic, CompletableFuture<KnownTopic> found) {
+        KnownTopic known = snapshot.get().topics().get(topic);
         if (known != null) {
             found.complete(known);
             return;
         }
-        CompletableFuture<TopicInfo> answer =
+        CompletableFuture<KnownTopic> answer =
                 awaited.computeIfAbsent(topic, name -> new CompletableFuture<>());
         var _ =
                 answer.whenComplete((info, failure) -> {
@@ -208,7 +209,7 @@ public final class ClusterMetadata {
     }
 
     /** Returns the last known leader of a partition. */
-    public Optional<TopicInfo.Leader> leader(PartitionRef partition) {
+    public Optional<KnownTopic.Leader> leader(PartitionRef partition) {
         return known(partition.topic())
                 .filter(topic -> partition.partition() < topic.partitionCount())
                 .map(topic -> topic.leaders().get(partition.partition()));
@@ -218,38 +219,39 @@ public final class ClusterMetadata {
      * Returns the broker to contact for a partition: the leader if it is known and reachable, else
      * any broker, which forwards the requests.
      */
-    public Route route(PartitionRef partition) {
+    public PartitionRoute route(PartitionRef partition) {
         MetadataSnapshot now = snapshot.get();
-        TopicInfo topic = now.topics().get(partition.topic());
+        KnownTopic topic = now.topics().get(partition.topic());
         if (topic == null || partition.partition() >= topic.partitionCount()) {
-            return new Route(doors.choose(), Optional.empty(), OptionalInt.empty());
+            return new PartitionRoute(doors.choose(), Optional.empty(), OptionalInt.empty());
         }
-        TopicInfo.Leader leader = topic.leaders().get(partition.partition());
+        KnownTopic.Leader leader = topic.leaders().get(partition.partition());
         HostPort address =
                 leader.id().isPresent() ? now.brokers().get(leader.id().getAsInt()) : null;
         if (address == null || channels.isOut(address)) {
             address = doors.choose();
         }
-        return new Route(address, Optional.of(topic.topicId()), OptionalInt.of(leader.epoch()));
+        return new PartitionRoute(
+                address, Optional.of(topic.topicId()), OptionalInt.of(leader.epoch()));
     }
 
     /**
      * Returns the route to an in-sync follower in the client's rack, if one is known and reachable.
      */
-    public Optional<Route> routeToFollower(PartitionRef partition) {
+    public Optional<PartitionRoute> routeToFollower(PartitionRef partition) {
         MetadataSnapshot now = snapshot.get();
-        TopicInfo topic = now.topics().get(partition.topic());
+        KnownTopic topic = now.topics().get(partition.topic());
         if (topic == null || partition.partition() >= topic.partitionCount()) {
             return Optional.empty();
         }
-        TopicInfo.Leader leader = topic.leaders().get(partition.partition());
+        KnownTopic.Leader leader = topic.leaders().get(partition.partition());
         if (leader.nearbyFollower().isEmpty()) {
             return Optional.empty();
         }
         return Optional.ofNullable(now.brokers().get(leader.nearbyFollower().getAsInt()))
                 .filter(address -> !channels.isOut(address))
                 .map(address ->
-                        new Route(
+                        new PartitionRoute(
                                 address,
                                 Optional.of(topic.topicId()),
                                 OptionalInt.of(leader.epoch())));
@@ -273,7 +275,7 @@ public final class ClusterMetadata {
      * the new one.
      */
     public void learn(PartitionRef partition, Opened opened) {
-        TopicInfo known = snapshot.get().topics().get(partition.topic());
+        KnownTopic known = snapshot.get().topics().get(partition.topic());
         if (known != null && !known.topicId().equals(opened.getTopicId())) {
             return;
         }
@@ -284,7 +286,7 @@ public final class ClusterMetadata {
      * Stores the leader that a failure names, if it names one, as {@link #learn(PartitionRef,
      * Opened)} does.
      */
-    public void learn(PartitionRef partition, Failure failure) {
+    public void learn(PartitionRef partition, RpcFailure failure) {
         var id = failure.number("leader_id");
         var epoch = failure.number("leader_epoch");
         String address = failure.answer().map(a -> a.metadata().get("leader_address")).orElse("");
@@ -323,7 +325,7 @@ public final class ClusterMetadata {
         watch = new Watch(address);
         WatchTopicsRequest request =
                 WatchTopicsRequest.newBuilder().addAllTopics(watched).setClientRack(rack).build();
-        LogServiceGrpc.newStub(channels.channel(address, Traffic.CONTROL))
+        LogServiceGrpc.newStub(channels.channel(address, ConnectionPurpose.CONTROL))
                 .watchTopics(request, watch);
     }
 
@@ -367,20 +369,21 @@ public final class ClusterMetadata {
         }
         Watch asked = watch;
         if (asked != null) {
-            Probe.ask(channels, asked.address, () -> timer.execute(() -> abandon(asked)));
+            BrokerLivenessProbe.ask(
+                    channels, asked.address, () -> timer.execute(() -> abandon(asked)));
         }
-        schedule(this::probe, Probe.SILENCE);
+        schedule(this::probe, BrokerLivenessProbe.SILENCE);
     }
 
     private void abandon(Watch silent) {
         if (watch == silent) {
             silent.cancel();
-            ended(silent, Failure.local("the broker does not answer", silent.address));
+            ended(silent, RpcFailure.local("the broker does not answer", silent.address));
         }
     }
 
     private boolean completeIfKnown(String topic) {
-        TopicInfo known = snapshot.get().topics().get(topic);
+        KnownTopic known = snapshot.get().topics().get(topic);
         if (known != null) {
             awaited.get(topic).complete(known);
         }
@@ -388,13 +391,13 @@ public final class ClusterMetadata {
     }
 
     private void giveUpLater(String topic) {
-        CompletableFuture<TopicInfo> awaitedNow = awaited.get(topic);
+        CompletableFuture<KnownTopic> awaitedNow = awaited.get(topic);
         if (awaitedNow != null) {
             schedule(() -> giveUp(topic, awaitedNow), graces.graceFor(topic, System.nanoTime()));
         }
     }
 
-    private void giveUp(String topic, CompletableFuture<TopicInfo> waiting) {
+    private void giveUp(String topic, CompletableFuture<KnownTopic> waiting) {
         if (awaited.remove(topic, waiting)) {
             graces.onMiss(topic, System.nanoTime());
             waiting.completeExceptionally(
@@ -407,7 +410,7 @@ public final class ClusterMetadata {
         }
     }
 
-    private void ended(Watch ended, Failure failure) {
+    private void ended(Watch ended, RpcFailure failure) {
         if (watch != ended) {
             return;
         }
@@ -428,7 +431,7 @@ public final class ClusterMetadata {
     }
 
     private void failAwaited(TaffrailException why) {
-        Map<String, CompletableFuture<TopicInfo>> failed = new HashMap<>(awaited);
+        Map<String, CompletableFuture<KnownTopic>> failed = new HashMap<>(awaited);
         awaited.clear();
         failed.values().forEach(waiting -> waiting.completeExceptionally(why));
     }
@@ -478,12 +481,13 @@ public final class ClusterMetadata {
 
         @Override
         public void onError(Throwable failure) {
-            timer.execute(() -> ended(this, Failure.of(failure, address)));
+            timer.execute(() -> ended(this, RpcFailure.of(failure, address)));
         }
 
         @Override
         public void onCompleted() {
-            timer.execute(() -> ended(this, Failure.local("the broker ended the stream", address)));
+            timer.execute(
+                    () -> ended(this, RpcFailure.local("the broker ended the stream", address)));
         }
     }
 }

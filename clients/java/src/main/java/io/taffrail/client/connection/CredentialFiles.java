@@ -13,7 +13,7 @@ import io.grpc.Status;
 import io.netty.handler.ssl.SslContext;
 import io.taffrail.api.transport.CurrentSslContext;
 import io.taffrail.api.transport.Pem;
-import io.taffrail.api.transport.Reloading;
+import io.taffrail.api.transport.ReloadableFileValue;
 import io.taffrail.api.transport.SecretFile;
 import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.api.transport.TlsIdentity;
@@ -40,15 +40,15 @@ final class CredentialFiles implements ClientInterceptor {
     static final Metadata.Key<String> AUTHORIZATION =
             Metadata.Key.of("authorization", Metadata.ASCII_STRING_MARSHALLER);
 
-    private final Reloading<SslContext> tls;
-    private final Optional<Reloading<String>> token;
+    private final ReloadableFileValue<SslContext> tls;
+    private final Optional<ReloadableFileValue<String>> token;
     private final Optional<String> fixedToken;
-    private final Set<Reloading<?>> failing = ConcurrentHashMap.newKeySet();
+    private final Set<ReloadableFileValue<?>> failing = ConcurrentHashMap.newKeySet();
     private volatile OwnCertificate ownCertificate = OwnCertificate.NONE;
 
     private CredentialFiles(Credentials files) throws IOException {
         tls =
-                Reloading.load(
+                ReloadableFileValue.load(
                         Stream.of(files.tlsCa(), files.tlsCert(), files.tlsKey())
                                 .flatMap(Optional::stream)
                                 .toList(),
@@ -59,7 +59,7 @@ final class CredentialFiles implements ClientInterceptor {
                 tokenFile.isEmpty()
                         ? Optional.empty()
                         : Optional.of(
-                                Reloading.load(
+                                ReloadableFileValue.load(
                                         List.of(tokenFile.get()),
                                         () -> SecretFile.bearer(tokenFile.get())));
     }
@@ -126,7 +126,7 @@ final class CredentialFiles implements ClientInterceptor {
         return new SimpleForwardingClientCall<>(next.newCall(method, options)) {
             @Override
             public void start(ClientCall.Listener<R> listener, Metadata headers) {
-                token.map(Reloading::get)
+                token.map(ReloadableFileValue::get)
                         .or(() -> fixedToken)
                         .ifPresent(bearer -> headers.put(AUTHORIZATION, bearer));
                 super.start(explaining(listener), headers);
@@ -143,7 +143,7 @@ final class CredentialFiles implements ClientInterceptor {
         };
     }
 
-    private void refresh(Reloading<?> files) {
+    private void refresh(ReloadableFileValue<?> files) {
         try {
             files.refresh();
             failing.remove(files);

@@ -3,7 +3,7 @@ package io.taffrail.client.connection;
 
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
-import io.taffrail.api.transport.Reconnection;
+import io.taffrail.api.transport.ChannelReconnection;
 import io.taffrail.model.Backoff;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
@@ -50,7 +50,8 @@ final class LateConnections {
             due = last.channel();
             attempts.put(address, new Attempt(due, now + PAUSES.after(count).toNanos(), count));
         }
-        Reconnection.prepare(due).getState(true); // without the lock, because it may run callbacks
+        ChannelReconnection.prepare(due)
+                .getState(true); // without the lock, because it may run callbacks
         return true;
     }
 }

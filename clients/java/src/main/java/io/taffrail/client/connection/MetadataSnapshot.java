@@ -22,7 +22,7 @@ import java.util.TreeSet;
  * @param brokersVersion version of the newest update of {@code brokers}
  */
 record MetadataSnapshot(
-        Map<String, TopicInfo> topics,
+        Map<String, KnownTopic> topics,
         Map<Integer, HostPort> brokers,
         MetadataVersion brokersVersion) {
     static final MetadataSnapshot EMPTY =
@@ -36,7 +36,7 @@ record MetadataSnapshot(
     MetadataSnapshot with(WatchTopicsResponse news) {
         MetadataVersion version =
                 new MetadataVersion(news.getVersion().getTerm(), news.getVersion().getIndex());
-        Map<String, TopicInfo> newTopics = new HashMap<>(topics);
+        Map<String, KnownTopic> newTopics = new HashMap<>(topics);
         for (TopicLeaders told : news.getTopicsList()) {
             newTopics.merge(told.getTopic(), topic(told, version), MetadataSnapshot::newer);
         }
@@ -55,18 +55,18 @@ record MetadataSnapshot(
      * leader.
      */
     MetadataSnapshot withLeader(String topic, int partition, int leaderId, int epoch) {
-        TopicInfo known = topics.get(topic);
+        KnownTopic known = topics.get(topic);
         if (known == null
                 || partition >= known.partitionCount()
                 || known.leaders().get(partition).epoch() > epoch) {
             return this;
         }
-        List<TopicInfo.Leader> leaders = new ArrayList<>(known.leaders());
-        TopicInfo.Leader before = leaders.get(partition);
+        List<KnownTopic.Leader> leaders = new ArrayList<>(known.leaders());
+        KnownTopic.Leader before = leaders.get(partition);
         OptionalInt nearby =
                 before.epoch() == epoch ? before.nearbyFollower() : OptionalInt.empty();
-        leaders.set(partition, new TopicInfo.Leader(OptionalInt.of(leaderId), epoch, nearby));
-        Map<String, TopicInfo> newTopics = new HashMap<>(topics);
+        leaders.set(partition, new KnownTopic.Leader(OptionalInt.of(leaderId), epoch, nearby));
+        Map<String, KnownTopic> newTopics = new HashMap<>(topics);
         newTopics.put(topic, known.withLeaders(leaders));
         return new MetadataSnapshot(newTopics, brokers, brokersVersion);
     }
@@ -83,10 +83,10 @@ record MetadataSnapshot(
     /** Returns the brokers that lead a partition in an epoch that {@code before} did not know. */
     Set<Integer> leadersSince(MetadataSnapshot before) {
         Set<Integer> leaders = new TreeSet<>();
-        for (TopicInfo topic : topics.values()) {
-            TopicInfo old = before.topics().get(topic.topic());
+        for (KnownTopic topic : topics.values()) {
+            KnownTopic old = before.topics().get(topic.topic());
             for (int partition = 0; partition < topic.partitionCount(); partition++) {
-                TopicInfo.Leader leader = topic.leaders().get(partition);
+                KnownTopic.Leader leader = topic.leaders().get(partition);
                 boolean isOld =
                         old != null
                                 && partition < old.partitionCount()
@@ -108,8 +108,8 @@ record MetadataSnapshot(
         return newBrokers;
     }
 
-    private static TopicInfo topic(TopicLeaders told, MetadataVersion version) {
-        List<TopicInfo.Leader> leaders = new ArrayList<>(told.getPartitionsCount());
+    private static KnownTopic topic(TopicLeaders told, MetadataVersion version) {
+        List<KnownTopic.Leader> leaders = new ArrayList<>(told.getPartitionsCount());
         for (PartitionLeader leader : told.getPartitionsList()) {
             OptionalInt id =
                     leader.hasLeaderId()
@@ -119,11 +119,11 @@ record MetadataSnapshot(
                     leader.hasNearbyFollowerId()
                             ? OptionalInt.of(leader.getNearbyFollowerId())
                             : OptionalInt.empty();
-            leaders.add(new TopicInfo.Leader(id, leader.getLeaderEpoch(), nearby));
+            leaders.add(new KnownTopic.Leader(id, leader.getLeaderEpoch(), nearby));
         }
         int maxBatchBytes =
                 told.getMaxBatchBytes() == 0 ? Integer.MAX_VALUE : told.getMaxBatchBytes();
-        return new TopicInfo(
+        return new KnownTopic(
                 told.getTopic(),
                 told.getTopicId(),
                 version,
@@ -132,7 +132,7 @@ record MetadataSnapshot(
                 told.getNeedsKeys());
     }
 
-    private static TopicInfo newer(TopicInfo known, TopicInfo told) {
+    private static KnownTopic newer(KnownTopic known, KnownTopic told) {
         if (!told.version().isAtLeast(known.version())) {
             return known;
         }
@@ -143,11 +143,11 @@ record MetadataSnapshot(
      * Merges two versions of a topic and keeps the leader with the higher epoch for each partition,
      * because a broker may have named a newer leader in answer to a read or write.
      */
-    private static TopicInfo keepNewerLeaders(TopicInfo known, TopicInfo told) {
-        List<TopicInfo.Leader> leaders = new ArrayList<>(told.leaders());
+    private static KnownTopic keepNewerLeaders(KnownTopic known, KnownTopic told) {
+        List<KnownTopic.Leader> leaders = new ArrayList<>(told.leaders());
         int both = Math.min(leaders.size(), known.partitionCount());
         for (int partition = 0; partition < both; partition++) {
-            TopicInfo.Leader before = known.leaders().get(partition);
+            KnownTopic.Leader before = known.leaders().get(partition);
             if (before.epoch() > leaders.get(partition).epoch()) {
                 leaders.set(partition, before);
             }

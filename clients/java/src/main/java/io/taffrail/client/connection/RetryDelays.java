@@ -24,7 +24,7 @@ public final class RetryDelays {
      * Returns the delay after another failure. It is zero after a first failure that names another
      * broker to go to.
      */
-    public Duration after(Failure failure) {
+    public Duration after(RpcFailure failure) {
         boolean atOnce = failures == 0 && failure.isMove();
         failures++;
         double random = ThreadLocalRandom.current().nextDouble();

@@ -6,7 +6,7 @@ import io.grpc.ClientCall;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.Status;
-import io.taffrail.api.Parts;
+import io.taffrail.api.MessageParts;
 import io.taffrail.model.HostPort;
 import java.util.function.Consumer;
 
@@ -36,11 +36,11 @@ public final class StreamCall<Q, A> {
     public static <Q, A> StreamCall<Q, A> begin(
             BrokerChannels channels,
             HostPort address,
-            Traffic traffic,
+            ConnectionPurpose traffic,
             MethodDescriptor<Q, A> method,
             Metadata headers,
             Consumer<A> onAnswer,
-            Consumer<Failure> onEnd) {
+            Consumer<RpcFailure> onEnd) {
         ClientCall<Q, A> call =
                 channels.channel(address, traffic).newCall(method, CallOptions.DEFAULT);
         StreamCall<Q, A> begun = new StreamCall<>(call);
@@ -48,7 +48,7 @@ public final class StreamCall<Q, A> {
                 new ClientCall.Listener<>() {
                     @Override
                     public void onHeaders(Metadata answered) {
-                        begun.allowedPartsBytes = Parts.allowedBy(answered);
+                        begun.allowedPartsBytes = MessageParts.allowedBy(answered);
                     }
 
                     @Override
@@ -61,8 +61,8 @@ public final class StreamCall<Q, A> {
                     public void onClose(Status status, Metadata trailers) {
                         onEnd.accept(
                                 status.isOk()
-                                        ? Failure.ended(address)
-                                        : Failure.of(status, trailers, address));
+                                        ? RpcFailure.ended(address)
+                                        : RpcFailure.of(status, trailers, address));
                     }
                 },
                 headers);
@@ -70,7 +70,7 @@ public final class StreamCall<Q, A> {
         return begun;
     }
 
-    /** Returns {@link Parts#allowedBy} for the broker, which is 0 until it has answered. */
+    /** Returns {@link MessageParts#allowedBy} for the broker, which is 0 until it has answered. */
     public int allowedPartsBytes() {
         return allowedPartsBytes;
     }

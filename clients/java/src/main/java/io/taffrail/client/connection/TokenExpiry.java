@@ -23,9 +23,9 @@ final class TokenExpiry implements ClientInterceptor {
     /** Cause in the status of such a refusal. */
     private static final class Mark extends Exception {
         private static final long serialVersionUID = 1;
-        private final Failure.Token token;
+        private final RpcFailure.Token token;
 
-        Mark(Failure.Token token) {
+        Mark(RpcFailure.Token token) {
             this.token = token;
         }
     }
@@ -42,17 +42,17 @@ final class TokenExpiry implements ClientInterceptor {
 
     /** Marks a refusal after which the next attempt has another token. */
     static Status renewable(Status refusal) {
-        return refusal.withCause(new Mark(Failure.Token.EXPIRED));
+        return refusal.withCause(new Mark(RpcFailure.Token.EXPIRED));
     }
 
     /** Returns what the status of a call says about the token. */
-    static Failure.Token in(Status status) {
+    static RpcFailure.Token in(Status status) {
         for (Throwable at = status.getCause(); at != null; at = at.getCause()) {
             if (at instanceof Mark mark) {
                 return mark.token;
             }
         }
-        return Failure.Token.NOT_EXPIRED;
+        return RpcFailure.Token.NOT_EXPIRED;
     }
 
     @Override
@@ -97,12 +97,12 @@ final class TokenExpiry implements ClientInterceptor {
         refusedSinceNanos = OptionalLong.empty();
     }
 
-    private synchronized Failure.Token refused() {
+    private synchronized RpcFailure.Token refused() {
         long nowNanos = clock.nanoTime();
         long sinceNanos = refusedSinceNanos.orElse(nowNanos);
         refusedSinceNanos = OptionalLong.of(sinceNanos);
         return nowNanos - sinceNanos < patience.toNanos()
-                ? Failure.Token.EXPIRED
-                : Failure.Token.OVERDUE;
+                ? RpcFailure.Token.EXPIRED
+                : RpcFailure.Token.OVERDUE;
     }
 }

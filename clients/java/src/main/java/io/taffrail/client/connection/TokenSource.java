@@ -27,7 +27,7 @@ final class TokenSource implements AutoCloseable {
     private final Callable<String> function;
     private final Duration patience;
     private final ScheduledExecutorService timer;
-    private final LogLimit limit = new LogLimit();
+    private final LogMessageLimiter limit = new LogMessageLimiter();
     private final ExecutorService threads =
             new ThreadPoolExecutor(
                     0,

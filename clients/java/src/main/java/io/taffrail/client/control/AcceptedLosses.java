@@ -13,7 +13,7 @@ import java.util.OptionalLong;
  *
  * @param remainingCount number of partitions that need another call
  */
-public record AcceptedLosses(List<Reply<Result>> results, int remainingCount) {
+public record AcceptedLosses(List<AdminReply<Result>> results, int remainingCount) {
     /**
      * Loss of one partition.
      *

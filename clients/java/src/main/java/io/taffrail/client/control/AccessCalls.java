@@ -14,15 +14,15 @@ import io.taffrail.api.v1.DescribeCallerResponse;
 import io.taffrail.client.admin.AccessCheck;
 import io.taffrail.client.admin.Caller;
 import io.taffrail.client.admin.UserDescription;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.RetryingCall;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.AccessRule;
-import io.taffrail.model.access.Mechanism;
 import io.taffrail.model.access.Permission;
 import io.taffrail.model.access.Quota;
-import io.taffrail.model.access.Salt;
+import io.taffrail.model.access.ScramSalt;
+import io.taffrail.model.access.ScramVariant;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -31,19 +31,19 @@ import java.util.stream.Collectors;
 
 /** Admin calls for access rules, quotas and users. */
 public final class AccessCalls {
-    private final Connection connection;
+    private final ClusterConnection connection;
 
-    AccessCalls(Connection connection) {
+    AccessCalls(ClusterConnection connection) {
         this.connection = connection;
     }
 
-    public CompletableFuture<Reply<Boolean>> alter(AccessChange change) {
-        return UnaryCall.read( // a repetition has no effect
+    public CompletableFuture<AdminReply<Boolean>> alter(AccessChange change) {
+        return RetryingCall.read( // a repetition has no effect
                         connection,
                         AdminServiceGrpc.getAlterAccessMethod(),
                         AccessTranslator.toProto(change),
                         failureOf(change))
-                .thenApply(answer -> new Reply<>(answer, answer.getChanged()));
+                .thenApply(answer -> new AdminReply<>(answer, answer.getChanged()));
     }
 
     private static String failureOf(AccessChange change) {
@@ -52,7 +52,7 @@ public final class AccessCalls {
 
     /** Fails and answers as {@link #alter} would, but changes nothing. */
     public CompletableFuture<Boolean> validate(AccessChange change) {
-        return UnaryCall.read(
+        return RetryingCall.read(
                         connection,
                         AdminServiceGrpc.getAlterAccessMethod(),
                         AccessTranslator.toProto(change).toBuilder().setValidateOnly(true).build(),
@@ -70,8 +70,8 @@ public final class AccessCalls {
                 .thenApply(AccessTranslator::toModel);
     }
 
-    public CompletableFuture<List<Reply<UserDescription>>> users() {
-        return ask().thenApply(answer -> Reply.each(answer.getUsersList(), AccessCalls::user));
+    public CompletableFuture<List<AdminReply<UserDescription>>> users() {
+        return ask().thenApply(answer -> AdminReply.each(answer.getUsersList(), AccessCalls::user));
     }
 
     private static UserDescription user(io.taffrail.api.v1.UserDescription user) {
@@ -88,7 +88,7 @@ public final class AccessCalls {
     }
 
     /** Returns the salts of the users by their names. Nodes of 1.1 give none. */
-    public CompletableFuture<Map<String, Map<Mechanism, Salt>>> salts() {
+    public CompletableFuture<Map<String, Map<ScramVariant, ScramSalt>>> salts() {
         return ask(DescribeAccessRequest.newBuilder().setWithSalts(true).build())
                 .thenApply(answer ->
                         answer.getUsersList().stream()
@@ -97,14 +97,14 @@ public final class AccessCalls {
                                                 user -> user.getName(), UserTranslator::saltsOf)));
     }
 
-    public CompletableFuture<List<Reply<AccessRule>>> rules() {
-        return ask().thenApply(
-                        answer -> Reply.each(answer.getRulesList(), AccessTranslator::toModel));
+    public CompletableFuture<List<AdminReply<AccessRule>>> rules() {
+        return ask().thenApply(answer ->
+                AdminReply.each(answer.getRulesList(), AccessTranslator::toModel));
     }
 
-    public CompletableFuture<List<Reply<Quota>>> quotas() {
-        return ask().thenApply(
-                        answer -> Reply.each(answer.getQuotasList(), AccessTranslator::toModel));
+    public CompletableFuture<List<AdminReply<Quota>>> quotas() {
+        return ask().thenApply(answer ->
+                AdminReply.each(answer.getQuotasList(), AccessTranslator::toModel));
     }
 
     private CompletableFuture<DescribeAccessResponse> ask() {
@@ -112,14 +112,15 @@ public final class AccessCalls {
     }
 
     private CompletableFuture<DescribeAccessResponse> ask(DescribeAccessRequest request) {
-        return UnaryCall.read(
+        return RetryingCall.read(
                 connection,
                 AdminServiceGrpc.getDescribeAccessMethod(),
                 request,
                 "cannot list rules and quotas");
     }
 
-    public CompletableFuture<Reply<AccessCheck>> check(String principal, Permission permission) {
+    public CompletableFuture<AdminReply<AccessCheck>> check(
+            String principal, Permission permission) {
         CheckAccessRequest request =
                 CheckAccessRequest.newBuilder()
                         .setPrincipal(principal)
@@ -127,21 +128,21 @@ public final class AccessCalls {
                         .setResourceKind(AccessTranslator.toProto(permission.kind()))
                         .setResourceName(permission.name())
                         .build();
-        return UnaryCall.read(
+        return RetryingCall.read(
                         connection,
                         AdminServiceGrpc.getCheckAccessMethod(),
                         request,
                         "cannot check the permission")
-                .thenApply(answer -> Reply.of(answer, AccessCalls::checked));
+                .thenApply(answer -> AdminReply.of(answer, AccessCalls::checked));
     }
 
-    public CompletableFuture<Reply<Caller>> caller() {
-        return UnaryCall.read(
+    public CompletableFuture<AdminReply<Caller>> caller() {
+        return RetryingCall.read(
                         connection,
                         AdminServiceGrpc.getDescribeCallerMethod(),
                         DescribeCallerRequest.getDefaultInstance(),
                         "cannot describe the caller")
-                .thenApply(answer -> Reply.of(answer, AccessCalls::identified));
+                .thenApply(answer -> AdminReply.of(answer, AccessCalls::identified));
     }
 
     private static Caller identified(DescribeCallerResponse answer) {

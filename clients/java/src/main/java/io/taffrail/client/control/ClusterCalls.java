@@ -13,46 +13,47 @@ import io.taffrail.client.admin.ClusterUpdate;
 import io.taffrail.client.admin.ClusterWatch;
 import io.taffrail.client.admin.HealthVerdict;
 import io.taffrail.client.admin.QuorumDescription;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.RetryingCall;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** Admin calls that describe the cluster, its brokers and its controllers. */
 public final class ClusterCalls {
-    private final Connection connection;
+    private final ClusterConnection connection;
 
-    ClusterCalls(Connection connection) {
+    ClusterCalls(ClusterConnection connection) {
         this.connection = connection;
     }
 
-    public CompletableFuture<Reply<ClusterDescription>> describe() {
-        return describe(false).thenApply(answer -> Reply.of(answer, ClusterValues::cluster));
+    public CompletableFuture<AdminReply<ClusterDescription>> describe() {
+        return describe(false)
+                .thenApply(answer -> AdminReply.of(answer, ClusterDescriptionTranslator::cluster));
     }
 
     private CompletableFuture<DescribeClusterResponse> describe(boolean withVerdict) {
-        return UnaryCall.read(
+        return RetryingCall.read(
                         connection,
                         AdminServiceGrpc.getDescribeClusterMethod(),
                         DescribeClusterRequest.newBuilder().setIncludeVerdict(withVerdict).build(),
                         "cannot describe the cluster")
                 .thenApply(answer -> {
-                    connection.learnBrokers(ClusterValues.addresses(answer));
+                    connection.learnBrokers(ClusterDescriptionTranslator.addresses(answer));
                     return answer;
                 });
     }
 
-    public CompletableFuture<Reply<HealthVerdict>> describeHealth() {
+    public CompletableFuture<AdminReply<HealthVerdict>> describeHealth() {
         return describe(true)
                 .thenApply(answer -> {
-                    NodeVersion.require(answer.hasVerdict(), "the cluster's health");
-                    return Reply.of(answer, ClusterValues::verdict);
+                    NodeVersionCheck.require(answer.hasVerdict(), "the cluster's health");
+                    return AdminReply.of(answer, ClusterDescriptionTranslator::verdict);
                 });
     }
 
-    public CompletableFuture<List<Reply<BrokerSetting>>> settings(int brokerId) {
-        return UnaryCall.read(
+    public CompletableFuture<List<AdminReply<BrokerSetting>>> settings(int brokerId) {
+        return RetryingCall.read(
                         connection,
                         AdminServiceGrpc.getDescribeBrokerMethod(),
                         DescribeBrokerRequest.newBuilder()
@@ -61,28 +62,31 @@ public final class ClusterCalls {
                                 .build(),
                         "cannot read the settings of broker " + brokerId)
                 .thenApply(answer ->
-                        Reply.each(answer.getBroker().getSettingsList(), ClusterValues::setting));
+                        AdminReply.each(
+                                answer.getBroker().getSettingsList(),
+                                ClusterDescriptionTranslator::setting));
     }
 
-    public CompletableFuture<Reply<QuorumDescription>> describeQuorum() {
-        return UnaryCall.read(
+    public CompletableFuture<AdminReply<QuorumDescription>> describeQuorum() {
+        return RetryingCall.read(
                         connection,
                         AdminServiceGrpc.getDescribeQuorumMethod(),
                         DescribeQuorumRequest.getDefaultInstance(),
                         "cannot describe the quorum")
-                .thenApply(answer -> Reply.of(answer, ClusterValues::quorum));
+                .thenApply(answer -> AdminReply.of(answer, ClusterDescriptionTranslator::quorum));
     }
 
-    public CompletableFuture<Reply<BrokerDescription>> describeBroker(int brokerId) {
-        return UnaryCall.read(
+    public CompletableFuture<AdminReply<BrokerDescription>> describeBroker(int brokerId) {
+        return RetryingCall.read(
                         connection,
                         AdminServiceGrpc.getDescribeBrokerMethod(),
                         DescribeBrokerRequest.newBuilder().setBrokerId(brokerId).build(),
                         "cannot describe broker " + brokerId)
-                .thenApply(answer -> Reply.of(answer.getBroker(), ClusterValues::broker));
+                .thenApply(answer ->
+                        AdminReply.of(answer.getBroker(), ClusterDescriptionTranslator::broker));
     }
 
-    public ClusterWatch watch(Consumer<Reply<ClusterUpdate>> listener) {
+    public ClusterWatch watch(Consumer<AdminReply<ClusterUpdate>> listener) {
         return new WatchedCluster(connection, listener);
     }
 }

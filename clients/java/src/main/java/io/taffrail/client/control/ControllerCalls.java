@@ -13,21 +13,21 @@ import io.taffrail.client.admin.ControllerRef;
 import io.taffrail.client.admin.FinalizedLevel;
 import io.taffrail.client.admin.NewController;
 import io.taffrail.client.admin.QuorumPeer;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.RetryingCall;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
 /** Admin calls about the controllers' Raft group and the cluster's feature level. */
 public final class ControllerCalls {
-    private final Connection connection;
+    private final ClusterConnection connection;
 
-    ControllerCalls(Connection connection) {
+    ControllerCalls(ClusterConnection connection) {
         this.connection = connection;
     }
 
-    public CompletableFuture<List<Reply<QuorumPeer>>> add(NewController controller) {
+    public CompletableFuture<List<AdminReply<QuorumPeer>>> add(NewController controller) {
         AddControllerRequest.Builder request =
                 AddControllerRequest.newBuilder()
                         .setNodeId(controller.controller().nodeId())
@@ -35,7 +35,7 @@ public final class ControllerCalls {
                         .setRaftAddress(controller.raftAddress())
                         .setApiAddress(controller.apiAddress());
         controller.replaces().ifPresent(replaced -> request.setReplaces(message(replaced)));
-        return UnaryCall.write(
+        return RetryingCall.write(
                         connection,
                         AdminServiceGrpc.getAddControllerMethod(),
                         request.build(),
@@ -44,8 +44,8 @@ public final class ControllerCalls {
                 .thenApply(ControllerCalls::peers);
     }
 
-    public CompletableFuture<List<Reply<QuorumPeer>>> remove(ControllerRef controller) {
-        return UnaryCall.write(
+    public CompletableFuture<List<AdminReply<QuorumPeer>>> remove(ControllerRef controller) {
+        return RetryingCall.write(
                         connection,
                         AdminServiceGrpc.getRemoveControllerMethod(),
                         RemoveControllerRequest.newBuilder()
@@ -56,23 +56,24 @@ public final class ControllerCalls {
                 .thenApply(ControllerCalls::peers);
     }
 
-    public CompletableFuture<Reply<ActiveController>> transferLeadership(OptionalInt nodeId) {
+    public CompletableFuture<AdminReply<ActiveController>> transferLeadership(OptionalInt nodeId) {
         TransferControllerLeadershipRequest.Builder request =
                 TransferControllerLeadershipRequest.newBuilder();
         nodeId.ifPresent(request::setNodeId);
-        return UnaryCall.write(
+        return RetryingCall.write(
                         connection,
                         AdminServiceGrpc.getTransferControllerLeadershipMethod(),
                         request.build(),
                         "cannot transfer the controllers' leadership")
                 .thenApply(answer ->
-                        new Reply<>(
+                        new AdminReply<>(
                                 answer,
                                 new ActiveController(answer.getLeaderId(), answer.getTerm())));
     }
 
-    public CompletableFuture<Reply<FinalizedLevel>> finalizeFeatureLevel(boolean validateOnly) {
-        return UnaryCall.read( // a repetition has no effect
+    public CompletableFuture<AdminReply<FinalizedLevel>> finalizeFeatureLevel(
+            boolean validateOnly) {
+        return RetryingCall.read( // a repetition has no effect
                         connection,
                         AdminServiceGrpc.getFinalizeFeatureLevelMethod(),
                         FinalizeFeatureLevelRequest.newBuilder()
@@ -80,7 +81,7 @@ public final class ControllerCalls {
                                 .build(),
                         "cannot raise the feature level")
                 .thenApply(answer ->
-                        new Reply<>(
+                        new AdminReply<>(
                                 answer,
                                 new FinalizedLevel(answer.getFeatureLevel(), answer.getRaised())));
     }
@@ -92,7 +93,7 @@ public final class ControllerCalls {
                 .build();
     }
 
-    private static List<Reply<QuorumPeer>> peers(List<io.taffrail.api.v1.QuorumPeer> peers) {
-        return Reply.each(peers, ClusterValues::peer);
+    private static List<AdminReply<QuorumPeer>> peers(List<io.taffrail.api.v1.QuorumPeer> peers) {
+        return AdminReply.each(peers, ClusterDescriptionTranslator::peer);
     }
 }

@@ -28,9 +28,9 @@ import io.taffrail.client.admin.GroupReset;
 import io.taffrail.client.admin.GroupState;
 import io.taffrail.client.admin.GroupSummary;
 import io.taffrail.client.admin.ResetPosition;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Failure;
-import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.RetryingCall;
+import io.taffrail.client.connection.RpcFailure;
 import io.taffrail.model.LogError;
 import java.time.Duration;
 import java.time.Instant;
@@ -44,47 +44,48 @@ import java.util.concurrent.TimeUnit;
 public final class GroupCalls {
     private static final int LARGEST_PAGE = 5_000;
 
-    private final Connection connection;
+    private final ClusterConnection connection;
 
-    GroupCalls(Connection connection) {
+    GroupCalls(ClusterConnection connection) {
         this.connection = connection;
     }
 
-    public CompletableFuture<List<Reply<GroupSummary>>> list(String prefix) {
+    public CompletableFuture<List<AdminReply<GroupSummary>>> list(String prefix) {
         return list(ListGroupsRequest.newBuilder()
                         .setGroupIdPrefix(prefix)
                         .setPageSize(LARGEST_PAGE)
                         .build())
-                .thenApply(groups -> Reply.each(groups, GroupCalls::summary));
+                .thenApply(groups -> AdminReply.each(groups, GroupCalls::summary));
     }
 
     /** Asks for large pages, because each coordinator measures a whole page for each of them. */
-    public CompletableFuture<List<Reply<GroupLag>>> listLags(String prefix, String topic) {
+    public CompletableFuture<List<AdminReply<GroupLag>>> listLags(String prefix, String topic) {
         return list(ListGroupsRequest.newBuilder()
                         .setGroupIdPrefix(prefix)
                         .setTopic(topic)
                         .setIncludeLag(true)
                         .setPageSize(LARGEST_PAGE)
                         .build())
-                .thenApply(groups -> Reply.each(groups, GroupCalls::lag));
+                .thenApply(groups -> AdminReply.each(groups, GroupCalls::lag));
     }
 
     private CompletableFuture<List<io.taffrail.api.v1.GroupSummary>> list(
             ListGroupsRequest request) {
-        return Pages.all(
+        return AdminPagination.all(
                         token ->
-                                UnaryCall.read(
+                                RetryingCall.read(
                                         connection,
                                         GroupServiceGrpc.getListGroupsMethod(),
                                         request.toBuilder().setPageToken(token).build(),
                                         "cannot list consumer groups"),
                         ListGroupsResponse::getNextPageToken)
-                .thenApply(pages -> Pages.join(pages, page -> filtered(page, request.getTopic())));
+                .thenApply(pages ->
+                        AdminPagination.join(pages, page -> filtered(page, request.getTopic())));
     }
 
     private static List<io.taffrail.api.v1.GroupSummary> filtered(
             ListGroupsResponse page, String topic) {
-        NodeVersion.require(page.getTopic().equals(topic), "the filter by topic");
+        NodeVersionCheck.require(page.getTopic().equals(topic), "the filter by topic");
         return page.getGroupsList();
     }
 
@@ -92,7 +93,7 @@ public final class GroupCalls {
         return new GroupLag(
                 summary(group),
                 group.getLag().getLagRecords(),
-                TopicValues.duration(group.getLag().getLagTime()),
+                TopicDescriptionTranslator.duration(group.getLag().getLagTime()),
                 group.getLag().getPartitionCount(),
                 group.getLag().getUnknownPartitionCount());
     }
@@ -120,10 +121,10 @@ public final class GroupCalls {
                 group.getLeaseProtocol());
     }
 
-    public CompletableFuture<Reply<GroupDescription>> describe(String groupId) {
-        return Pages.all(
+    public CompletableFuture<AdminReply<GroupDescription>> describe(String groupId) {
+        return AdminPagination.all(
                         token ->
-                                UnaryCall.read(
+                                RetryingCall.read(
                                         connection,
                                         GroupServiceGrpc.getDescribeGroupMethod(),
                                         DescribeGroupRequest.newBuilder()
@@ -132,7 +133,7 @@ public final class GroupCalls {
                                                 .build(),
                                         "cannot describe consumer group '" + groupId + "'"),
                         DescribeGroupResponse::getNextPageToken)
-                .thenApply(pages -> Reply.of(merged(pages), GroupCalls::description));
+                .thenApply(pages -> AdminReply.of(merged(pages), GroupCalls::description));
     }
 
     private static DescribeGroupResponse merged(List<DescribeGroupResponse> pages) {
@@ -187,7 +188,7 @@ public final class GroupCalls {
         return PartitionRef.of(position.getTopic(), position.getPartition());
     }
 
-    public CompletableFuture<List<Reply<ResetPosition>>> reset(GroupReset reset) {
+    public CompletableFuture<List<AdminReply<ResetPosition>>> reset(GroupReset reset) {
         ResetGroupOffsetsRequest.Builder request =
                 ResetGroupOffsetsRequest.newBuilder()
                         .setGroupId(reset.groupId())
@@ -196,12 +197,12 @@ public final class GroupCalls {
                         .setValidateOnly(reset.validateOnly());
         reset.to().ifPresent(position -> request.setTo(start(position)));
         reset.age().ifPresent(age -> request.setAgoMs(TimeUnit.MILLISECONDS.convert(age)));
-        return UnaryCall.write(
+        return RetryingCall.write(
                         connection,
                         GroupServiceGrpc.getResetGroupOffsetsMethod(),
                         request.build(),
                         "cannot reset consumer group '" + reset.groupId() + "'")
-                .thenApply(answer -> Reply.each(answer.getResultsList(), this::result));
+                .thenApply(answer -> AdminReply.each(answer.getResultsList(), this::result));
     }
 
     static StartPosition start(StartFrom from) {
@@ -231,13 +232,13 @@ public final class GroupCalls {
                 result.getPreviousOffset(),
                 result.hasError()
                         ? Optional.of(
-                                Failure.of(result.getError(), connection.door())
+                                RpcFailure.of(result.getError(), connection.door())
                                         .toException("cannot reset " + partition))
                         : Optional.empty());
     }
 
     CompletableFuture<Void> delete(String groupId) {
-        return UnaryCall.write(
+        return RetryingCall.write(
                         connection,
                         GroupServiceGrpc.getDeleteGroupMethod(),
                         DeleteGroupRequest.newBuilder().setGroupId(groupId).build(),
@@ -248,7 +249,7 @@ public final class GroupCalls {
     CompletableFuture<Void> deleteOffsets(String groupId, String topic) {
         return describe(groupId)
                 .thenCompose(group ->
-                        UnaryCall.write(
+                        RetryingCall.write(
                                 connection,
                                 GroupServiceGrpc.getDeleteGroupOffsetsMethod(),
                                 deletion(group.value(), topic),

@@ -13,10 +13,10 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.ListedOffset;
 import io.taffrail.client.admin.OffsetSpec;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Failure;
+import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.connection.RetryDelays;
-import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.client.connection.RetryingCall;
+import io.taffrail.client.connection.RpcFailure;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,20 +31,20 @@ import java.util.concurrent.CompletableFuture;
  * does not know its high watermark at once (KIP-207).
  */
 final class OffsetListing {
-    private final Connection connection;
+    private final ClusterConnection connection;
     private final long deadlineNanos;
     private final RetryDelays backoff = new RetryDelays();
     private final Map<PartitionRef, ListedOffset> found = new LinkedHashMap<>();
     private final CompletableFuture<Map<PartitionRef, ListedOffset>> answer =
             new CompletableFuture<>();
 
-    private OffsetListing(Connection connection) {
+    private OffsetListing(ClusterConnection connection) {
         this.connection = connection;
         this.deadlineNanos = System.nanoTime() + connection.settings().requestTimeout().toNanos();
     }
 
     static CompletableFuture<Map<PartitionRef, ListedOffset>> ask(
-            Connection connection, Map<PartitionRef, OffsetSpec> specs) {
+            ClusterConnection connection, Map<PartitionRef, OffsetSpec> specs) {
         Map<PartitionRef, OffsetSpec> latest = new LinkedHashMap<>();
         Map<PartitionRef, OffsetSpec> others = new LinkedHashMap<>();
         specs.forEach((partition, spec) ->
@@ -66,7 +66,7 @@ final class OffsetListing {
 
     /** Lists only high watermarks, or none, because a request has one isolation. */
     private static CompletableFuture<Map<PartitionRef, ListedOffset>> askTogether(
-            Connection connection, Map<PartitionRef, OffsetSpec> specs) {
+            ClusterConnection connection, Map<PartitionRef, OffsetSpec> specs) {
         OffsetListing listing = new OffsetListing(connection);
         specs.keySet().forEach(partition -> listing.found.put(partition, null));
         listing.ask(specs);
@@ -80,7 +80,7 @@ final class OffsetListing {
         }
         specs.forEach((partition, spec) -> request.addQueries(query(partition, spec)));
         var _ =
-                UnaryCall.ask(
+                RetryingCall.ask(
                                 connection,
                                 LogServiceGrpc.getListOffsetsMethod(),
                                 request.build(),
@@ -111,17 +111,17 @@ final class OffsetListing {
 
     private void onResponse(Map<PartitionRef, OffsetSpec> specs, ListOffsetsResponse response) {
         Map<PartitionRef, OffsetSpec> again = new LinkedHashMap<>();
-        Failure toRepeat = null;
+        RpcFailure toRepeat = null;
         List<PartitionRef> asked = new ArrayList<>(specs.keySet());
         for (int n = 0; n < Math.min(asked.size(), response.getResultsCount()); n++) {
             PartitionRef partition = asked.get(n);
             OffsetResult result = response.getResults(n);
-            Optional<Failure> failure =
+            Optional<RpcFailure> failure =
                     result.hasError()
-                            ? Optional.of(Failure.of(result.getError(), connection.door()))
+                            ? Optional.of(RpcFailure.of(result.getError(), connection.door()))
                             : Optional.empty();
             found.put(partition, value(partition, result, failure));
-            if (failure.filter(Failure::passes).isPresent()) {
+            if (failure.filter(RpcFailure::passes).isPresent()) {
                 again.put(partition, specs.get(partition));
                 toRepeat = failure.get();
             }
@@ -134,7 +134,7 @@ final class OffsetListing {
     }
 
     private static ListedOffset value(
-            PartitionRef partition, OffsetResult result, Optional<Failure> failure) {
+            PartitionRef partition, OffsetResult result, Optional<RpcFailure> failure) {
         Optional<TaffrailException> error =
                 failure.map(f -> f.toException("cannot find an offset of " + partition));
         boolean isThere = result.hasPosition() && error.isEmpty();

@@ -17,8 +17,8 @@ import io.taffrail.client.StartFrom;
 import io.taffrail.client.admin.QueueDescription;
 import io.taffrail.client.admin.QueueReset;
 import io.taffrail.client.admin.QueueSettings;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.RetryingCall;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
@@ -27,9 +27,9 @@ import java.util.concurrent.CompletableFuture;
 
 /** Admin calls about work queues. */
 public final class QueueCalls {
-    private final Connection connection;
+    private final ClusterConnection connection;
 
-    QueueCalls(Connection connection) {
+    QueueCalls(ClusterConnection connection) {
         this.connection = connection;
     }
 
@@ -49,7 +49,7 @@ public final class QueueCalls {
      */
     public record Redriven(long count, boolean exact) {}
 
-    public CompletableFuture<Reply<Stored>> create(
+    public CompletableFuture<AdminReply<Stored>> create(
             String queue, QueueSettings settings, StartFrom start, boolean validateOnly) {
         return put(
                 request(queue, settings, validateOnly)
@@ -58,7 +58,7 @@ public final class QueueCalls {
                 "create");
     }
 
-    public CompletableFuture<Reply<Stored>> alter(
+    public CompletableFuture<AdminReply<Stored>> alter(
             String queue, QueueSettings settings, boolean validateOnly) {
         return put(request(queue, settings, validateOnly).setMode(PutMode.PUT_MODE_ALTER), "alter");
     }
@@ -80,14 +80,15 @@ public final class QueueCalls {
         return request;
     }
 
-    private CompletableFuture<Reply<Stored>> put(PutQueueRequest.Builder request, String verb) {
-        return UnaryCall.read(
+    private CompletableFuture<AdminReply<Stored>> put(
+            PutQueueRequest.Builder request, String verb) {
+        return RetryingCall.read(
                         connection,
                         QueueServiceGrpc.getPutQueueMethod(),
                         request.build(),
                         cannot(verb, request.getQueue()))
                 .thenApply(answer ->
-                        new Reply<>(
+                        new AdminReply<>(
                                 answer,
                                 new Stored(
                                         settings(answer.getSettings()),
@@ -99,18 +100,18 @@ public final class QueueCalls {
                                                 : Optional.empty())));
     }
 
-    public CompletableFuture<List<Reply<QueueDescription>>> list() {
-        return Pages.all(
+    public CompletableFuture<List<AdminReply<QueueDescription>>> list() {
+        return AdminPagination.all(
                         token ->
-                                UnaryCall.read(
+                                RetryingCall.read(
                                         connection,
                                         QueueServiceGrpc.getListQueuesMethod(),
                                         ListQueuesRequest.newBuilder().setPageToken(token).build(),
                                         "cannot list queues"),
                         ListQueuesResponse::getNextPageToken)
                 .thenApply(pages ->
-                        Reply.each(
-                                Pages.join(pages, ListQueuesResponse::getQueuesList),
+                        AdminReply.each(
+                                AdminPagination.join(pages, ListQueuesResponse::getQueuesList),
                                 queue ->
                                         description(
                                                 DescribeQueueResponse.newBuilder()
@@ -118,20 +119,20 @@ public final class QueueCalls {
                                                         .build())));
     }
 
-    public CompletableFuture<Reply<QueueDescription>> describe(String queue) {
-        return UnaryCall.read(
+    public CompletableFuture<AdminReply<QueueDescription>> describe(String queue) {
+        return RetryingCall.read(
                         connection,
                         QueueServiceGrpc.getDescribeQueueMethod(),
                         DescribeQueueRequest.newBuilder().setQueue(queue).build(),
                         cannot("describe", queue))
-                .thenApply(answer -> new Reply<>(answer, description(answer)));
+                .thenApply(answer -> new AdminReply<>(answer, description(answer)));
     }
 
     /**
      * Sends no redrive twice, because letters that have died again in between would run once more.
      */
-    public CompletableFuture<Reply<Redriven>> redrive(String queue, boolean validateOnly) {
-        return UnaryCall.ask(
+    public CompletableFuture<AdminReply<Redriven>> redrive(String queue, boolean validateOnly) {
+        return RetryingCall.ask(
                         connection,
                         QueueServiceGrpc.getRedriveMethod(),
                         RedriveRequest.newBuilder()
@@ -141,16 +142,16 @@ public final class QueueCalls {
                         validateOnly,
                         cannot("redrive", queue))
                 .thenApply(answer ->
-                        new Reply<>(
+                        new AdminReply<>(
                                 answer,
                                 new Redriven(
                                         answer.getDeadLetterCount(),
                                         answer.getDeadLetterCountExact())));
     }
 
-    public CompletableFuture<List<Reply<QueueReset>>> reset(
+    public CompletableFuture<List<AdminReply<QueueReset>>> reset(
             String queue, StartFrom to, boolean validateOnly) {
-        return UnaryCall.ask(
+        return RetryingCall.ask(
                         connection,
                         QueueServiceGrpc.getResetQueueMethod(),
                         ResetQueueRequest.newBuilder()
@@ -160,12 +161,13 @@ public final class QueueCalls {
                                 .build(),
                         validateOnly,
                         cannot("reset", queue))
-                .thenApply(
-                        answer -> Reply.each(answer.getPartitionsList(), QueueCalls::resetResult));
+                .thenApply(answer ->
+                        AdminReply.each(answer.getPartitionsList(), QueueCalls::resetResult));
     }
 
     private static QueueReset resetResult(io.taffrail.api.v1.QueueReset each) {
-        NodeVersion.require(each.hasSkippedCount(), "the number of records that the reset skips");
+        NodeVersionCheck.require(
+                each.hasSkippedCount(), "the number of records that the reset skips");
         return new QueueReset(
                 each.getPartition(),
                 each.getPreviousOffset(),
@@ -176,7 +178,7 @@ public final class QueueCalls {
     }
 
     public CompletableFuture<Void> delete(String queue) {
-        return UnaryCall.write(
+        return RetryingCall.write(
                         connection,
                         QueueServiceGrpc.getDeleteQueueMethod(),
                         DeleteQueueRequest.newBuilder().setQueue(queue).build(),

@@ -25,9 +25,9 @@ import io.taffrail.client.admin.PartitionReassignment;
 import io.taffrail.client.admin.ReassignmentPlan;
 import io.taffrail.client.admin.ReassignmentResult;
 import io.taffrail.client.admin.ReassignmentStatus;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Failure;
-import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.RetryingCall;
+import io.taffrail.client.connection.RpcFailure;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
@@ -43,19 +43,19 @@ import java.util.concurrent.CompletableFuture;
  * harm.
  */
 public final class ReassignmentCalls {
-    private final Connection connection;
+    private final ClusterConnection connection;
 
-    ReassignmentCalls(Connection connection) {
+    ReassignmentCalls(ClusterConnection connection) {
         this.connection = connection;
     }
 
-    public CompletableFuture<Map<PartitionRef, Reply<ReassignmentResult>>> reassign(
+    public CompletableFuture<Map<PartitionRef, AdminReply<ReassignmentResult>>> reassign(
             List<PartitionReassignment> wanted, OptionalLong throttle, boolean validateOnly) {
         ReassignPartitionsRequest.Builder request =
                 ReassignPartitionsRequest.newBuilder().setValidateOnly(validateOnly);
         throttle.ifPresent(request::setThrottleBytesPerSecond);
         wanted.forEach(reassignment -> request.addReassignments(message(reassignment)));
-        return UnaryCall.read(
+        return RetryingCall.read(
                         connection,
                         AdminServiceGrpc.getReassignPartitionsMethod(),
                         request.build(),
@@ -67,7 +67,7 @@ public final class ReassignmentCalls {
             PartitionReassignment reassignment) {
         var message =
                 io.taffrail.api.v1.PartitionReassignment.newBuilder()
-                        .setPartition(PartitionValues.message(reassignment.partition()));
+                        .setPartition(PartitionRefTranslator.message(reassignment.partition()));
         reassignment
                 .target()
                 .ifPresentOrElse(
@@ -78,13 +78,14 @@ public final class ReassignmentCalls {
         return message.build();
     }
 
-    private Map<PartitionRef, Reply<ReassignmentResult>> results(
+    private Map<PartitionRef, AdminReply<ReassignmentResult>> results(
             List<PartitionReassignment> asked, ReassignPartitionsResponse answer) {
-        Map<PartitionRef, Reply<ReassignmentResult>> results = new LinkedHashMap<>();
+        Map<PartitionRef, AdminReply<ReassignmentResult>> results = new LinkedHashMap<>();
         for (int n = 0; n < Math.min(asked.size(), answer.getResultsCount()); n++) {
             PartitionRef partition = asked.get(n).partition();
             results.put(
-                    partition, Reply.of(answer.getResults(n), result -> result(partition, result)));
+                    partition,
+                    AdminReply.of(answer.getResults(n), result -> result(partition, result)));
         }
         return results;
     }
@@ -93,7 +94,7 @@ public final class ReassignmentCalls {
             PartitionRef partition, io.taffrail.api.v1.ReassignmentResult result) {
         return new ReassignmentResult(
                 result.hasStatus()
-                        ? Optional.of(PartitionValues.status(result.getStatus()))
+                        ? Optional.of(PartitionRefTranslator.status(result.getStatus()))
                         : Optional.empty(),
                 result.hasError()
                         ? Optional.of(refusal(result.getError(), "cannot reassign " + partition))
@@ -101,21 +102,21 @@ public final class ReassignmentCalls {
     }
 
     private TaffrailException refusal(com.google.rpc.Status error, String what) {
-        return Failure.of(error, connection.door()).toException(what);
+        return RpcFailure.of(error, connection.door()).toException(what);
     }
 
-    public CompletableFuture<Reply<ReassignmentPlan>> plan(Set<String> topics) {
-        return UnaryCall.read(
+    public CompletableFuture<AdminReply<ReassignmentPlan>> plan(Set<String> topics) {
+        return RetryingCall.read(
                         connection,
                         AdminServiceGrpc.getPlanReassignmentMethod(),
                         PlanReassignmentRequest.newBuilder().addAllTopics(topics).build(),
                         "cannot plan reassignments")
-                .thenApply(answer -> new Reply<>(answer, plan(answer)));
+                .thenApply(answer -> new AdminReply<>(answer, plan(answer)));
     }
 
     CompletableFuture<ReassignmentPlan> planFactor(String topic, int replicationFactor) {
         String what = "cannot change the replication factor of '" + topic + "'";
-        return UnaryCall.read(
+        return RetryingCall.read(
                         connection,
                         AdminServiceGrpc.getPlanReassignmentMethod(),
                         PlanReassignmentRequest.newBuilder()
@@ -124,7 +125,8 @@ public final class ReassignmentCalls {
                                 .build(),
                         what)
                 .thenApply(answer -> {
-                    NodeVersion.require(answer.hasReplicationFactor(), "the replication factor");
+                    NodeVersionCheck.require(
+                            answer.hasReplicationFactor(), "the replication factor");
                     return plan(answer);
                 });
     }
@@ -148,14 +150,14 @@ public final class ReassignmentCalls {
     private static PartitionReassignment proposal(
             io.taffrail.api.v1.PartitionReassignment proposal) {
         return PartitionReassignment.to(
-                PartitionValues.partition(proposal.getPartition()),
+                PartitionRefTranslator.partition(proposal.getPartition()),
                 proposal.getTarget().getBrokerIdsList());
     }
 
-    public CompletableFuture<List<Reply<ReassignmentStatus>>> list(String topic) {
-        return Pages.all(
+    public CompletableFuture<List<AdminReply<ReassignmentStatus>>> list(String topic) {
+        return AdminPagination.all(
                         token ->
-                                UnaryCall.read(
+                                RetryingCall.read(
                                         connection,
                                         AdminServiceGrpc.getListReassignmentsMethod(),
                                         ListReassignmentsRequest.newBuilder()
@@ -164,12 +166,13 @@ public final class ReassignmentCalls {
                                                 .build(),
                                         "cannot list reassignments"),
                         ListReassignmentsResponse::getNextPageToken)
-                .thenApply(
-                        pages -> Pages.join(pages, ListReassignmentsResponse::getReassignmentsList))
-                .thenApply(all -> Reply.each(all, PartitionValues::status));
+                .thenApply(pages ->
+                        AdminPagination.join(
+                                pages, ListReassignmentsResponse::getReassignmentsList))
+                .thenApply(all -> AdminReply.each(all, PartitionRefTranslator::status));
     }
 
-    public CompletableFuture<List<Reply<ElectionResult>>> elect(Election election) {
+    public CompletableFuture<List<AdminReply<ElectionResult>>> elect(Election election) {
         ElectLeadersRequest.Builder request =
                 ElectLeadersRequest.newBuilder()
                         .setElectionType(
@@ -179,17 +182,18 @@ public final class ReassignmentCalls {
                                 });
         election.leaderId().ifPresent(request::setLeaderId);
         election.partitions()
-                .forEach(partition -> request.addPartitions(PartitionValues.message(partition)));
-        return UnaryCall.read(
+                .forEach(partition ->
+                        request.addPartitions(PartitionRefTranslator.message(partition)));
+        return RetryingCall.read(
                         connection,
                         AdminServiceGrpc.getElectLeadersMethod(),
                         request.build(),
                         "cannot elect leaders")
-                .thenApply(answer -> Reply.each(answer.getResultsList(), this::elected));
+                .thenApply(answer -> AdminReply.each(answer.getResultsList(), this::elected));
     }
 
     private ElectionResult elected(ElectLeadersResult result) {
-        PartitionRef partition = PartitionValues.partition(result.getPartition());
+        PartitionRef partition = PartitionRefTranslator.partition(result.getPartition());
         return new ElectionResult(
                 partition,
                 result.hasLeaderId() ? OptionalInt.of(result.getLeaderId()) : OptionalInt.empty(),
@@ -217,7 +221,7 @@ public final class ReassignmentCalls {
                         .addAllPartitions(partitions)
                         .setValidateOnly(validateOnly)
                         .build();
-        return UnaryCall.ask(
+        return RetryingCall.ask(
                         connection,
                         AdminServiceGrpc.getAcceptLossMethod(),
                         request,
@@ -225,12 +229,12 @@ public final class ReassignmentCalls {
                         "cannot accept the loss")
                 .thenApply(answer ->
                         new AcceptedLosses(
-                                Reply.each(answer.getResultsList(), this::accepted),
+                                AdminReply.each(answer.getResultsList(), this::accepted),
                                 answer.getRemainingCount()));
     }
 
     private AcceptedLosses.Result accepted(AcceptLossResult result) {
-        PartitionRef partition = PartitionValues.partition(result.getPartition());
+        PartitionRef partition = PartitionRefTranslator.partition(result.getPartition());
         return new AcceptedLosses.Result(
                 partition,
                 result.getCause()

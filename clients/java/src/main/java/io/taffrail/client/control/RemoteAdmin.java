@@ -52,7 +52,7 @@ import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.client.admin.TransactionListing;
 import io.taffrail.client.admin.UserDescription;
 import io.taffrail.client.admin.WriterListing;
-import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.connection.HealthLog;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.access.AccessChange;
@@ -68,31 +68,32 @@ import java.util.function.Consumer;
 
 /**
  * Implementation of {@link Admin} that sends the calls to any broker. The command line also uses
- * its groups of calls, such as {@link #topics}, because they return each result as a {@link Reply}.
+ * its groups of calls, such as {@link #topics}, because they return each result as a {@link
+ * AdminReply}.
  */
 public final class RemoteAdmin implements Admin {
-    private final Connection connection;
+    private final ClusterConnection connection;
     private final TopicCalls topics;
     private final ClusterCalls cluster;
     private final ReassignmentCalls reassignments;
-    private final DepartureCalls departures;
+    private final BrokerRemovalCalls departures;
     private final ControllerCalls controllers;
     private final AccessCalls access;
-    private final BackupCalls backups;
+    private final BackupAdminCalls backups;
     private final GroupCalls groups;
     private final QueueCalls queues;
     private final TaskCalls tasks;
     private final TransactionCalls transactions;
 
-    public RemoteAdmin(Connection connection) {
+    public RemoteAdmin(ClusterConnection connection) {
         this.connection = connection;
         this.topics = new TopicCalls(connection);
         this.cluster = new ClusterCalls(connection);
         this.reassignments = new ReassignmentCalls(connection);
-        this.departures = new DepartureCalls(connection);
+        this.departures = new BrokerRemovalCalls(connection);
         this.controllers = new ControllerCalls(connection);
         this.access = new AccessCalls(connection);
-        this.backups = new BackupCalls(connection);
+        this.backups = new BackupAdminCalls(connection);
         this.groups = new GroupCalls(connection);
         this.queues = new QueueCalls(connection);
         this.tasks = new TaskCalls(connection);
@@ -116,7 +117,7 @@ public final class RemoteAdmin implements Admin {
         return reassignments;
     }
 
-    public DepartureCalls departures() {
+    public BrokerRemovalCalls departures() {
         return departures;
     }
 
@@ -128,7 +129,7 @@ public final class RemoteAdmin implements Admin {
         return access;
     }
 
-    public BackupCalls backups() {
+    public BackupAdminCalls backups() {
         return backups;
     }
 
@@ -150,12 +151,12 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<TopicDescription> createTopic(NewTopic topic) {
-        return topics.createTopic(topic).thenApply(Reply::value);
+        return topics.createTopic(topic).thenApply(AdminReply::value);
     }
 
     @Override
     public CompletableFuture<RestoredTopic> restoreTopic(TopicRestore restore) {
-        return topics.restoreTopic(restore).thenApply(Reply::value);
+        return topics.restoreTopic(restore).thenApply(AdminReply::value);
     }
 
     @Override
@@ -166,18 +167,18 @@ public final class RemoteAdmin implements Admin {
     @Override
     public CompletableFuture<List<TopicSummary>> listTopics(
             String namePrefix, boolean includeInternal) {
-        return topics.listTopics(namePrefix, includeInternal).thenApply(Reply::values);
+        return topics.listTopics(namePrefix, includeInternal).thenApply(AdminReply::values);
     }
 
     @Override
     public CompletableFuture<TopicDescription> describeTopic(String topic, boolean progress) {
-        return topics.describeTopic(topic, progress).thenApply(Reply::value);
+        return topics.describeTopic(topic, progress).thenApply(AdminReply::value);
     }
 
     @Override
     public CompletableFuture<List<ConfigEntry>> alterTopicConfig(
             String topic, Map<String, String> set, Set<String> unset) {
-        return topics.alterTopicConfig(topic, set, unset).thenApply(Reply::values);
+        return topics.alterTopicConfig(topic, set, unset).thenApply(AdminReply::values);
     }
 
     @Override
@@ -195,7 +196,7 @@ public final class RemoteAdmin implements Admin {
     @Override
     public CompletableFuture<Map<PartitionRef, DeletedRecords>> deleteRecords(
             Map<PartitionRef, OptionalLong> beforeOffsets) {
-        return topics.deleteRecords(beforeOffsets).thenApply(Reply::valuesByKey);
+        return topics.deleteRecords(beforeOffsets).thenApply(AdminReply::valuesByKey);
     }
 
     @Override
@@ -206,17 +207,17 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<ClusterDescription> describeCluster() {
-        return cluster.describe().thenApply(Reply::value);
+        return cluster.describe().thenApply(AdminReply::value);
     }
 
     @Override
     public CompletableFuture<QuorumDescription> describeQuorum() {
-        return cluster.describeQuorum().thenApply(Reply::value);
+        return cluster.describeQuorum().thenApply(AdminReply::value);
     }
 
     @Override
     public CompletableFuture<BrokerDescription> describeBroker(int brokerId) {
-        return cluster.describeBroker(brokerId).thenApply(Reply::value);
+        return cluster.describeBroker(brokerId).thenApply(AdminReply::value);
     }
 
     @Override
@@ -226,12 +227,12 @@ public final class RemoteAdmin implements Admin {
             boolean validateOnly) {
         return reassignments
                 .reassign(wanted, throttleBytesPerSecond, validateOnly)
-                .thenApply(Reply::valuesByKey);
+                .thenApply(AdminReply::valuesByKey);
     }
 
     @Override
     public CompletableFuture<ReassignmentPlan> planReassignment(Set<String> ofTopics) {
-        return reassignments.plan(ofTopics).thenApply(Reply::value);
+        return reassignments.plan(ofTopics).thenApply(AdminReply::value);
     }
 
     @Override
@@ -242,23 +243,25 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<List<ReassignmentStatus>> listReassignments(String topic) {
-        return reassignments.list(topic).thenApply(Reply::values);
+        return reassignments.list(topic).thenApply(AdminReply::values);
     }
 
     @Override
     public CompletableFuture<List<ElectionResult>> electLeaders(Election election) {
-        return reassignments.elect(election).thenApply(Reply::values);
+        return reassignments.elect(election).thenApply(AdminReply::values);
     }
 
     @Override
     public CompletableFuture<DecommissionStatus> decommissionBroker(
             int brokerId, OptionalLong throttleBytesPerSecond) {
-        return departures.decommission(brokerId, throttleBytesPerSecond).thenApply(Reply::value);
+        return departures
+                .decommission(brokerId, throttleBytesPerSecond)
+                .thenApply(AdminReply::value);
     }
 
     @Override
     public CompletableFuture<DecommissionStatus> cancelDecommission(int brokerId) {
-        return departures.cancelDecommission(brokerId).thenApply(Reply::value);
+        return departures.cancelDecommission(brokerId).thenApply(AdminReply::value);
     }
 
     @Override
@@ -268,37 +271,37 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<LostDisk> replaceDisk(int brokerId) {
-        return departures.replaceDisk(brokerId).thenApply(Reply::value);
+        return departures.replaceDisk(brokerId).thenApply(AdminReply::value);
     }
 
     @Override
     public CompletableFuture<List<QuorumPeer>> addController(NewController controller) {
-        return controllers.add(controller).thenApply(Reply::values);
+        return controllers.add(controller).thenApply(AdminReply::values);
     }
 
     @Override
     public CompletableFuture<List<QuorumPeer>> removeController(ControllerRef controller) {
-        return controllers.remove(controller).thenApply(Reply::values);
+        return controllers.remove(controller).thenApply(AdminReply::values);
     }
 
     @Override
     public CompletableFuture<ActiveController> transferControllerLeadership(OptionalInt nodeId) {
-        return controllers.transferLeadership(nodeId).thenApply(Reply::value);
+        return controllers.transferLeadership(nodeId).thenApply(AdminReply::value);
     }
 
     @Override
     public CompletableFuture<List<GroupSummary>> listGroups(String idPrefix) {
-        return groups.list(idPrefix).thenApply(Reply::values);
+        return groups.list(idPrefix).thenApply(AdminReply::values);
     }
 
     @Override
     public CompletableFuture<GroupDescription> describeGroup(String groupId) {
-        return groups.describe(groupId).thenApply(Reply::value);
+        return groups.describe(groupId).thenApply(AdminReply::value);
     }
 
     @Override
     public CompletableFuture<List<ResetPosition>> resetGroup(GroupReset reset) {
-        return groups.reset(reset).thenApply(Reply::values);
+        return groups.reset(reset).thenApply(AdminReply::values);
     }
 
     @Override
@@ -313,7 +316,7 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<FinalizedLevel> finalizeFeatureLevel(boolean validateOnly) {
-        return controllers.finalizeFeatureLevel(validateOnly).thenApply(Reply::value);
+        return controllers.finalizeFeatureLevel(validateOnly).thenApply(AdminReply::value);
     }
 
     @Override
@@ -323,7 +326,7 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<Boolean> alterAccess(AccessChange change) {
-        return access.alter(change).thenApply(Reply::value);
+        return access.alter(change).thenApply(AdminReply::value);
     }
 
     @Override
@@ -333,48 +336,48 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<List<UserDescription>> listUsers() {
-        return access.users().thenApply(Reply::values);
+        return access.users().thenApply(AdminReply::values);
     }
 
     @Override
     public CompletableFuture<AccessCheck> checkAccess(String principal, Permission permission) {
-        return access.check(principal, permission).thenApply(Reply::value);
+        return access.check(principal, permission).thenApply(AdminReply::value);
     }
 
     @Override
     public CompletableFuture<Caller> describeCaller() {
-        return access.caller().thenApply(Reply::value);
+        return access.caller().thenApply(AdminReply::value);
     }
 
     @Override
     public CompletableFuture<HealthVerdict> describeHealth() {
-        return cluster.describeHealth().thenApply(Reply::value);
+        return cluster.describeHealth().thenApply(AdminReply::value);
     }
 
     @Override
     public CompletableFuture<List<BrokerSetting>> describeBrokerSettings(int brokerId) {
-        return cluster.settings(brokerId).thenApply(Reply::values);
+        return cluster.settings(brokerId).thenApply(AdminReply::values);
     }
 
     @Override
     public CompletableFuture<List<TopicStatistics>> listTopicStatistics(
             String namePrefix, boolean includeInternal) {
-        return topics.listStatistics(namePrefix, includeInternal).thenApply(Reply::values);
+        return topics.listStatistics(namePrefix, includeInternal).thenApply(AdminReply::values);
     }
 
     @Override
     public CompletableFuture<List<GroupLag>> listGroupLags(String idPrefix, String topic) {
-        return groups.listLags(idPrefix, topic).thenApply(Reply::values);
+        return groups.listLags(idPrefix, topic).thenApply(AdminReply::values);
     }
 
     @Override
     public CompletableFuture<TransactionListing> listTransactions(String groupId) {
-        return transactions.list(groupId).thenApply(Reply::value);
+        return transactions.list(groupId).thenApply(AdminReply::value);
     }
 
     @Override
     public CompletableFuture<WriterListing> describeWriters(String groupId) {
-        return transactions.describeWriters(groupId).thenApply(Reply::value);
+        return transactions.describeWriters(groupId).thenApply(AdminReply::value);
     }
 
     @Override
@@ -403,9 +406,11 @@ public final class RemoteAdmin implements Admin {
             String queue, QueueSettings settings, StartFrom start) {
         return createQueue(queue, settings, start)
                 .exceptionallyCompose(thrown ->
-                        ExistingQueue.accept(
+                        ExistingQueueCheck.accept(
                                 thrown,
-                                () -> queues.alter(queue, settings, true).thenApply(Reply::value)));
+                                () ->
+                                        queues.alter(queue, settings, true)
+                                                .thenApply(AdminReply::value)));
     }
 
     @Override
@@ -415,12 +420,12 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<List<QueueDescription>> listQueues() {
-        return queues.list().thenApply(Reply::values);
+        return queues.list().thenApply(AdminReply::values);
     }
 
     @Override
     public CompletableFuture<QueueDescription> describeQueue(String queue) {
-        return queues.describe(queue).thenApply(Reply::value);
+        return queues.describe(queue).thenApply(AdminReply::value);
     }
 
     @Override
@@ -433,18 +438,18 @@ public final class RemoteAdmin implements Admin {
             String queue, List<TaskName> jobs) {
         return jobs.isEmpty()
                 ? CompletableFuture.completedFuture(List.of())
-                : tasks.describe(queue, jobs).thenApply(Reply::values);
+                : tasks.describe(queue, jobs).thenApply(AdminReply::values);
     }
 
     @Override
     public CompletableFuture<List<TaskDescription>> listTasks(
             String queue, Set<TaskState> states, int limit) {
-        return tasks.list(queue, states, limit).thenApply(Reply::values);
+        return tasks.list(queue, states, limit).thenApply(AdminReply::values);
     }
 
     @Override
     public CompletableFuture<List<TaskDescription>> findTasks(String queue, byte[] key, int limit) {
-        return tasks.find(queue, key, limit).thenApply(Reply::values);
+        return tasks.find(queue, key, limit).thenApply(AdminReply::values);
     }
 
     @Override
@@ -511,7 +516,7 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<List<QueueReset>> resetQueue(String queue, StartFrom to) {
-        return queues.reset(queue, to, false).thenApply(Reply::values);
+        return queues.reset(queue, to, false).thenApply(AdminReply::values);
     }
 
     @Override

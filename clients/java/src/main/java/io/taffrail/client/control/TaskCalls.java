@@ -13,8 +13,8 @@ import io.taffrail.client.admin.TaskChange;
 import io.taffrail.client.admin.TaskDescription;
 import io.taffrail.client.admin.TaskName;
 import io.taffrail.client.admin.TaskState;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.RetryingCall;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -42,14 +42,14 @@ public final class TaskCalls {
     /** State of a queue's deliveries. A rate of 0 is no limit. */
     public record Controls(boolean paused, double ratePerSecond) {}
 
-    private final Connection connection;
+    private final ClusterConnection connection;
 
-    TaskCalls(Connection connection) {
+    TaskCalls(ClusterConnection connection) {
         this.connection = connection;
     }
 
     /** Lists the first jobs with one of the states, or without any all that are unfinished. */
-    public CompletableFuture<List<Reply<TaskDescription>>> list(
+    public CompletableFuture<List<AdminReply<TaskDescription>>> list(
             String queue, Set<TaskState> states, int limit) {
         if (limit < 1 || !TaskState.unfinished().containsAll(states)) {
             return CompletableFuture.failedFuture(
@@ -64,7 +64,7 @@ public final class TaskCalls {
     }
 
     /** Finds the jobs with a key, in any state. */
-    public CompletableFuture<List<Reply<TaskDescription>>> find(
+    public CompletableFuture<List<AdminReply<TaskDescription>>> find(
             String queue, byte[] key, int limit) {
         if (limit < 1) {
             return CompletableFuture.failedFuture(
@@ -76,27 +76,27 @@ public final class TaskCalls {
                 new ArrayList<>());
     }
 
-    private CompletableFuture<List<Reply<TaskDescription>>> listFrom(
-            ListTasksRequest.Builder request, int limit, List<Reply<TaskDescription>> found) {
+    private CompletableFuture<List<AdminReply<TaskDescription>>> listFrom(
+            ListTasksRequest.Builder request, int limit, List<AdminReply<TaskDescription>> found) {
         return ask(request.setPageSize(limit - found.size()))
                 .thenCompose(page -> {
-                    found.addAll(Reply.each(page.getTasksList(), TaskCalls::description));
+                    found.addAll(AdminReply.each(page.getTasksList(), TaskCalls::description));
                     return page.getNextPageToken().isEmpty() || found.size() >= limit
                             ? CompletableFuture.completedFuture(found)
                             : listFrom(request.setPageToken(page.getNextPageToken()), limit, found);
                 });
     }
 
-    public CompletableFuture<List<Reply<TaskDescription>>> describe(
+    public CompletableFuture<List<AdminReply<TaskDescription>>> describe(
             String queue, List<TaskName> names) {
         return ask(ListTasksRequest.newBuilder()
                         .setQueue(queue)
                         .addAllTasks(names.stream().map(TaskCalls::toProto).toList()))
-                .thenApply(page -> Reply.each(page.getTasksList(), TaskCalls::description));
+                .thenApply(page -> AdminReply.each(page.getTasksList(), TaskCalls::description));
     }
 
     private CompletableFuture<ListTasksResponse> ask(ListTasksRequest.Builder request) {
-        return UnaryCall.read(
+        return RetryingCall.read(
                 connection,
                 QueueServiceGrpc.getListTasksMethod(),
                 request.build(),
@@ -104,9 +104,9 @@ public final class TaskCalls {
     }
 
     /** Sends no change twice, because a repetition would report the state after the first. */
-    public CompletableFuture<List<Reply<TaskChange>>> change(
+    public CompletableFuture<List<AdminReply<TaskChange>>> change(
             String queue, Action action, List<TaskName> names, boolean validateOnly) {
-        return UnaryCall.ask(
+        return RetryingCall.ask(
                         connection,
                         QueueServiceGrpc.getChangeTasksMethod(),
                         ChangeTasksRequest.newBuilder()
@@ -118,7 +118,7 @@ public final class TaskCalls {
                         validateOnly,
                         "cannot change the jobs of queue '%s'".formatted(queue))
                 .thenApply(answer ->
-                        Reply.each(
+                        AdminReply.each(
                                 answer.getResultsList(),
                                 each ->
                                         new TaskChange(
@@ -141,7 +141,7 @@ public final class TaskCalls {
         }
         return list(queue, states, Integer.MAX_VALUE)
                 .thenApply(jobs ->
-                        Reply.values(jobs).stream()
+                        AdminReply.values(jobs).stream()
                                 .map(job -> job.letter().orElse(job.name()))
                                 .toList());
     }
@@ -158,7 +158,7 @@ public final class TaskCalls {
         Set<TaskState> wanted = states.isEmpty() ? usual : states;
         return find(queue, key, Integer.MAX_VALUE)
                 .thenApply(jobs ->
-                        Reply.values(jobs).stream()
+                        AdminReply.values(jobs).stream()
                                 .filter(job -> wanted.contains(job.state()))
                                 .map(TaskDescription::name)
                                 .toList());
@@ -181,17 +181,17 @@ public final class TaskCalls {
                         names.subList(from, Math.min(names.size(), from + MAX_NAMED)),
                         false)
                 .thenCompose(results -> {
-                    changes.addAll(Reply.values(results));
+                    changes.addAll(AdminReply.values(results));
                     return changeRest(queue, action, names, changes);
                 });
     }
 
-    public CompletableFuture<Reply<Controls>> pause(String queue, boolean paused) {
+    public CompletableFuture<AdminReply<Controls>> pause(String queue, boolean paused) {
         return control(ControlQueueRequest.newBuilder().setQueue(queue).setPaused(paused));
     }
 
     /** Sets a rate. It refuses 0, which could mean "none" as well as "no limit". */
-    public CompletableFuture<Reply<Controls>> limit(String queue, double perSecond) {
+    public CompletableFuture<AdminReply<Controls>> limit(String queue, double perSecond) {
         if (Double.isNaN(perSecond) || perSecond <= 0) {
             return CompletableFuture.failedFuture(
                     new IllegalArgumentException(
@@ -204,14 +204,14 @@ public final class TaskCalls {
                         .setRatePerSecond(Double.isInfinite(perSecond) ? 0 : perSecond));
     }
 
-    private CompletableFuture<Reply<Controls>> control(ControlQueueRequest.Builder request) {
-        return UnaryCall.read(
+    private CompletableFuture<AdminReply<Controls>> control(ControlQueueRequest.Builder request) {
+        return RetryingCall.read(
                         connection,
                         QueueServiceGrpc.getControlQueueMethod(),
                         request.build(),
                         "cannot pause, resume or limit queue '%s'".formatted(request.getQueue()))
                 .thenApply(answer ->
-                        new Reply<>(
+                        new AdminReply<>(
                                 answer,
                                 new Controls(answer.getPaused(), answer.getRatePerSecond())));
     }

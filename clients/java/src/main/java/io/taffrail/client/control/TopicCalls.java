@@ -27,9 +27,9 @@ import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicRestore;
 import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Failure;
-import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.RetryingCall;
+import io.taffrail.client.connection.RpcFailure;
 import io.taffrail.model.Futures;
 import io.taffrail.model.TopicId;
 import java.util.ArrayList;
@@ -43,13 +43,13 @@ import java.util.concurrent.CompletableFuture;
 
 /** Admin calls about topics and their records. */
 public final class TopicCalls {
-    private final Connection connection;
+    private final ClusterConnection connection;
 
-    TopicCalls(Connection connection) {
+    TopicCalls(ClusterConnection connection) {
         this.connection = connection;
     }
 
-    public CompletableFuture<Reply<TopicDescription>> createTopic(NewTopic topic) {
+    public CompletableFuture<AdminReply<TopicDescription>> createTopic(NewTopic topic) {
         CreateTopicRequest.Builder request =
                 CreateTopicRequest.newBuilder()
                         .setTopic(topic.topic())
@@ -60,15 +60,16 @@ public final class TopicCalls {
         for (List<Integer> brokerIds : topic.assignments()) {
             request.addAssignments(ReplicaAssignment.newBuilder().addAllBrokerIds(brokerIds));
         }
-        return UnaryCall.write(
+        return RetryingCall.write(
                         connection,
                         AdminServiceGrpc.getCreateTopicMethod(),
                         request.build(),
                         "cannot create topic '" + topic.topic() + "'")
-                .thenApply(answer -> Reply.of(answer.getTopic(), TopicValues::description));
+                .thenApply(answer ->
+                        AdminReply.of(answer.getTopic(), TopicDescriptionTranslator::description));
     }
 
-    public CompletableFuture<Reply<RestoredTopic>> restoreTopic(TopicRestore restore) {
+    public CompletableFuture<AdminReply<RestoredTopic>> restoreTopic(TopicRestore restore) {
         RestoreTopicRequest request =
                 RestoreTopicRequest.newBuilder()
                         .setTopic(restore.topic())
@@ -79,16 +80,16 @@ public final class TopicCalls {
                         .putAllConfigs(restore.configs())
                         .setValidateOnly(restore.validateOnly())
                         .build();
-        return UnaryCall.write(
+        return RetryingCall.write(
                         connection,
                         AdminServiceGrpc.getRestoreTopicMethod(),
                         request,
                         "cannot restore topic '" + restore.topic() + "'")
-                .thenApply(answer -> Reply.of(answer, TopicValues::restored));
+                .thenApply(answer -> AdminReply.of(answer, TopicDescriptionTranslator::restored));
     }
 
     CompletableFuture<TopicId> deleteTopic(String topic) {
-        return UnaryCall.write(
+        return RetryingCall.write(
                         connection,
                         AdminServiceGrpc.getDeleteTopicMethod(),
                         DeleteTopicRequest.newBuilder().setTopic(topic).build(),
@@ -96,23 +97,24 @@ public final class TopicCalls {
                 .thenApply(answer -> TopicId.parse(answer.getTopicId()));
     }
 
-    public CompletableFuture<List<Reply<TopicSummary>>> listTopics(
+    public CompletableFuture<List<AdminReply<TopicSummary>>> listTopics(
             String namePrefix, boolean includeInternal) {
         return list(namePrefix, includeInternal, false)
-                .thenApply(topics -> Reply.each(topics, TopicValues::summary));
+                .thenApply(topics -> AdminReply.each(topics, TopicDescriptionTranslator::summary));
     }
 
-    public CompletableFuture<List<Reply<TopicStatistics>>> listStatistics(
+    public CompletableFuture<List<AdminReply<TopicStatistics>>> listStatistics(
             String namePrefix, boolean includeInternal) {
         return list(namePrefix, includeInternal, true)
-                .thenApply(topics -> Reply.each(topics, TopicValues::statistics));
+                .thenApply(
+                        topics -> AdminReply.each(topics, TopicDescriptionTranslator::statistics));
     }
 
     private CompletableFuture<List<io.taffrail.api.v1.TopicSummary>> list(
             String namePrefix, boolean includeInternal, boolean includeStatistics) {
-        return Pages.all(
+        return AdminPagination.all(
                         token ->
-                                UnaryCall.read(
+                                RetryingCall.read(
                                         connection,
                                         AdminServiceGrpc.getListTopicsMethod(),
                                         ListTopicsRequest.newBuilder()
@@ -123,14 +125,14 @@ public final class TopicCalls {
                                                 .build(),
                                         "cannot list topics"),
                         ListTopicsResponse::getNextPageToken)
-                .thenApply(pages -> Pages.join(pages, ListTopicsResponse::getTopicsList));
+                .thenApply(pages -> AdminPagination.join(pages, ListTopicsResponse::getTopicsList));
     }
 
-    public CompletableFuture<Reply<TopicDescription>> describeTopic(
+    public CompletableFuture<AdminReply<TopicDescription>> describeTopic(
             String topic, boolean progress) {
-        return Pages.all(
+        return AdminPagination.all(
                         token ->
-                                UnaryCall.read(
+                                RetryingCall.read(
                                         connection,
                                         AdminServiceGrpc.getDescribeTopicMethod(),
                                         DescribeTopicRequest.newBuilder()
@@ -140,18 +142,20 @@ public final class TopicCalls {
                                                 .build(),
                                         "cannot describe topic '" + topic + "'"),
                         DescribeTopicResponse::getNextPageToken)
-                .thenApply(pages -> Reply.of(merged(pages), TopicValues::description));
+                .thenApply(pages ->
+                        AdminReply.of(merged(pages), TopicDescriptionTranslator::description));
     }
 
     /** Returns the topic as the last page describes it, with the partitions of all pages. */
     private static io.taffrail.api.v1.TopicDescription merged(List<DescribeTopicResponse> pages) {
         return pages.get(pages.size() - 1).getTopic().toBuilder()
                 .clearPartitions()
-                .addAllPartitions(Pages.join(pages, page -> page.getTopic().getPartitionsList()))
+                .addAllPartitions(
+                        AdminPagination.join(pages, page -> page.getTopic().getPartitionsList()))
                 .build();
     }
 
-    public CompletableFuture<List<Reply<ConfigEntry>>> alterTopicConfig(
+    public CompletableFuture<List<AdminReply<ConfigEntry>>> alterTopicConfig(
             String topic, Map<String, String> set, Set<String> unset) {
         AlterTopicConfigRequest request =
                 AlterTopicConfigRequest.newBuilder()
@@ -159,17 +163,19 @@ public final class TopicCalls {
                         .putAllConfigs(set)
                         .addAllUnsetConfigs(unset)
                         .build();
-        return UnaryCall.write(
+        return RetryingCall.write(
                         connection,
                         AdminServiceGrpc.getAlterTopicConfigMethod(),
                         request,
                         "cannot change the settings of topic '" + topic + "'")
-                .thenApply(answer -> Reply.each(answer.getConfigsList(), TopicValues::config));
+                .thenApply(answer ->
+                        AdminReply.each(
+                                answer.getConfigsList(), TopicDescriptionTranslator::config));
     }
 
     /** Fails as {@link #alterTopicConfig} would, but changes nothing. */
     public CompletableFuture<?> validateTopicConfig(String topic, Map<String, String> set) {
-        return UnaryCall.read(
+        return RetryingCall.read(
                 connection,
                 AdminServiceGrpc.getAlterTopicConfigMethod(),
                 AlterTopicConfigRequest.newBuilder()
@@ -186,7 +192,7 @@ public final class TopicCalls {
      */
     public CompletableFuture<Optional<String>> validatePartitions(
             String topic, int partitionCount) {
-        return UnaryCall.read(
+        return RetryingCall.read(
                         connection,
                         AdminServiceGrpc.getCreatePartitionsMethod(),
                         CreatePartitionsRequest.newBuilder()
@@ -239,7 +245,7 @@ public final class TopicCalls {
                         .setPartitionCount(partitionCount)
                         .setAllowReordering(allowReordering)
                         .build();
-        return UnaryCall.write(
+        return RetryingCall.write(
                         connection,
                         AdminServiceGrpc.getCreatePartitionsMethod(),
                         request,
@@ -249,15 +255,16 @@ public final class TopicCalls {
                                 .metadata()
                                 .awaitPartitions(topic, partitionCount)
                                 .thenApplyAsync(known -> answer, connection::answer))
-                .thenApply(answer -> TopicValues.partitions(answer.getPartitionsList()));
+                .thenApply(answer ->
+                        TopicDescriptionTranslator.partitions(answer.getPartitionsList()));
     }
 
-    public CompletableFuture<Map<PartitionRef, Reply<DeletedRecords>>> deleteRecords(
+    public CompletableFuture<Map<PartitionRef, AdminReply<DeletedRecords>>> deleteRecords(
             Map<PartitionRef, OptionalLong> beforeOffsets) {
         DeleteRecordsRequest.Builder request = DeleteRecordsRequest.newBuilder();
         beforeOffsets.forEach((partition, before) -> request.addTargets(target(partition, before)));
         List<PartitionRef> asked = new ArrayList<>(beforeOffsets.keySet());
-        return UnaryCall.write(
+        return RetryingCall.write(
                         connection,
                         AdminServiceGrpc.getDeleteRecordsMethod(),
                         request.build(),
@@ -274,19 +281,19 @@ public final class TopicCalls {
         return target;
     }
 
-    private Map<PartitionRef, Reply<DeletedRecords>> deleted(
+    private Map<PartitionRef, AdminReply<DeletedRecords>> deleted(
             List<PartitionRef> asked, DeleteRecordsResponse answer) {
-        Map<PartitionRef, Reply<DeletedRecords>> deleted = new LinkedHashMap<>();
+        Map<PartitionRef, AdminReply<DeletedRecords>> deleted = new LinkedHashMap<>();
         for (int n = 0; n < Math.min(asked.size(), answer.getResultsCount()); n++) {
             DeleteRecordsResult result = answer.getResults(n);
-            deleted.put(asked.get(n), new Reply<>(result, deleted(asked.get(n), result)));
+            deleted.put(asked.get(n), new AdminReply<>(result, deleted(asked.get(n), result)));
         }
         return deleted;
     }
 
     private DeletedRecords deleted(PartitionRef partition, DeleteRecordsResult result) {
         if (result.hasError()) {
-            Failure failure = Failure.of(result.getError(), connection.door());
+            RpcFailure failure = RpcFailure.of(result.getError(), connection.door());
             return new DeletedRecords(
                     OptionalLong.empty(),
                     Optional.of(failure.toException("cannot delete records of " + partition)));

@@ -15,8 +15,8 @@ import io.taffrail.client.admin.OpenTransaction;
 import io.taffrail.client.admin.TransactionListing;
 import io.taffrail.client.admin.WriterDescription;
 import io.taffrail.client.admin.WriterListing;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.RetryingCall;
 import io.taffrail.model.batch.WriterIds;
 import java.time.Duration;
 import java.time.Instant;
@@ -25,19 +25,19 @@ import java.util.concurrent.CompletableFuture;
 
 /** Admin calls about transactions. */
 public final class TransactionCalls {
-    private final Connection connection;
+    private final ClusterConnection connection;
 
-    TransactionCalls(Connection connection) {
+    TransactionCalls(ClusterConnection connection) {
         this.connection = connection;
     }
 
-    public CompletableFuture<Reply<TransactionListing>> list(String groupId) {
-        return UnaryCall.read(
+    public CompletableFuture<AdminReply<TransactionListing>> list(String groupId) {
+        return RetryingCall.read(
                         connection,
                         TransactionServiceGrpc.getListTransactionsMethod(),
                         ListTransactionsRequest.newBuilder().setGroupId(groupId).build(),
                         "cannot list transactions")
-                .thenApply(answer -> Reply.of(answer, TransactionCalls::transactions));
+                .thenApply(answer -> AdminReply.of(answer, TransactionCalls::transactions));
     }
 
     private static TransactionListing transactions(ListTransactionsResponse answer) {
@@ -58,15 +58,15 @@ public final class TransactionCalls {
                 Duration.ofMillis(open.getAgeMs()));
     }
 
-    public CompletableFuture<Reply<WriterListing>> describeWriters(String groupId) {
-        return UnaryCall.read(
+    public CompletableFuture<AdminReply<WriterListing>> describeWriters(String groupId) {
+        return RetryingCall.read(
                         connection,
                         TransactionServiceGrpc.getDescribeWritersMethod(),
                         DescribeWritersRequest.newBuilder().setGroupId(groupId).build(),
                         groupId.isEmpty()
                                 ? "cannot describe the writers"
                                 : "cannot describe the writers of group '" + groupId + "'")
-                .thenApply(answer -> Reply.of(answer, TransactionCalls::writers));
+                .thenApply(answer -> AdminReply.of(answer, TransactionCalls::writers));
     }
 
     private static WriterListing writers(DescribeWritersResponse answer) {
@@ -90,7 +90,7 @@ public final class TransactionCalls {
 
     CompletableFuture<Integer> abort(String groupId, long writerId) {
         Writer writer = Writer.newBuilder().setGroupId(groupId).setProducerId(writerId).build();
-        return UnaryCall.ask(
+        return RetryingCall.ask(
                         connection,
                         TransactionServiceGrpc.getAbortTransactionMethod(),
                         AbortTransactionRequest.newBuilder().setWriter(writer).build(),
@@ -110,7 +110,7 @@ public final class TransactionCalls {
                                         .setPartition(partition.partition())
                                         .setNumber(number))
                         .build();
-        return UnaryCall.write(
+        return RetryingCall.write(
                         connection,
                         TransactionServiceGrpc.getAbortTransactionMethod(),
                         request,

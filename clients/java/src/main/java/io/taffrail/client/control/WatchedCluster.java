@@ -11,10 +11,10 @@ import io.taffrail.api.v1.WatchClusterResponse;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.ClusterUpdate;
 import io.taffrail.client.admin.ClusterWatch;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Failure;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.ConnectionPurpose;
 import io.taffrail.client.connection.RetryDelays;
-import io.taffrail.client.connection.Traffic;
+import io.taffrail.client.connection.RpcFailure;
 import io.taffrail.model.HostPort;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 final class WatchedCluster implements ClusterWatch {
     private static final Logger LOG = LoggerFactory.getLogger(WatchedCluster.class);
 
-    private final Connection connection;
-    private final Consumer<Reply<ClusterUpdate>> listener;
+    private final ClusterConnection connection;
+    private final Consumer<AdminReply<ClusterUpdate>> listener;
     private final CompletableFuture<Void> ended = new CompletableFuture<>();
 
     /** Calls the application in order, on threads that may block. */
@@ -39,7 +39,7 @@ final class WatchedCluster implements ClusterWatch {
     private Stream stream;
     private boolean begunBefore;
 
-    WatchedCluster(Connection connection, Consumer<Reply<ClusterUpdate>> listener) {
+    WatchedCluster(ClusterConnection connection, Consumer<AdminReply<ClusterUpdate>> listener) {
         this.connection = connection;
         this.listener = listener;
         this.application = MoreExecutors.newSequentialExecutor(connection::answer);
@@ -70,7 +70,7 @@ final class WatchedCluster implements ClusterWatch {
         }
         HostPort address = connection.door();
         stream = new Stream(address);
-        AdminServiceGrpc.newStub(connection.channels().channel(address, Traffic.CONTROL))
+        AdminServiceGrpc.newStub(connection.channels().channel(address, ConnectionPurpose.CONTROL))
                 .watchCluster(WatchClusterRequest.getDefaultInstance(), stream);
     }
 
@@ -83,8 +83,8 @@ final class WatchedCluster implements ClusterWatch {
         boolean restarted = begunBefore && !from.told;
         from.told = true;
         begunBefore = true;
-        Reply<ClusterUpdate> update =
-                Reply.of(withKnownEvents(response), known -> update(known, restarted));
+        AdminReply<ClusterUpdate> update =
+                AdminReply.of(withKnownEvents(response), known -> update(known, restarted));
         application.execute(() -> inform(from, update));
     }
 
@@ -99,13 +99,13 @@ final class WatchedCluster implements ClusterWatch {
 
     private static ClusterUpdate update(WatchClusterResponse response, boolean restarted) {
         return new ClusterUpdate(
-                ClusterValues.version(response.getVersion()),
-                response.getEventsList().stream().map(ClusterValues::event).toList(),
+                ClusterDescriptionTranslator.version(response.getVersion()),
+                response.getEventsList().stream().map(ClusterDescriptionTranslator::event).toList(),
                 response.getInitialComplete(),
                 restarted);
     }
 
-    private void inform(Stream from, Reply<ClusterUpdate> update) {
+    private void inform(Stream from, AdminReply<ClusterUpdate> update) {
         if (ended.isDone()) {
             return;
         }
@@ -122,7 +122,7 @@ final class WatchedCluster implements ClusterWatch {
         application.execute(() -> ended.completeExceptionally(why));
     }
 
-    private void onEnd(Stream from, Failure failure) {
+    private void onEnd(Stream from, RpcFailure failure) {
         if (ended.isDone() || stream != from) {
             return;
         }
@@ -159,14 +159,14 @@ final class WatchedCluster implements ClusterWatch {
 
         @Override
         public void onError(Throwable failure) {
-            connection.later(Duration.ZERO, () -> onEnd(this, Failure.of(failure, address)));
+            connection.later(Duration.ZERO, () -> onEnd(this, RpcFailure.of(failure, address)));
         }
 
         @Override
         public void onCompleted() {
             connection.later(
                     Duration.ZERO,
-                    () -> onEnd(this, Failure.local("the broker ended the stream", address)));
+                    () -> onEnd(this, RpcFailure.local("the broker ended the stream", address)));
         }
     }
 }

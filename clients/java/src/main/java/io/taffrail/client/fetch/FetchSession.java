@@ -7,9 +7,9 @@ import io.taffrail.client.ConsumerSettings;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.connection.HealthLog;
-import io.taffrail.client.connection.TopicInfo;
+import io.taffrail.client.connection.KnownTopic;
 import io.taffrail.model.LogError;
 import java.time.Duration;
 import java.util.Collection;
@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Partitions of a consumer, as the application's threads use them: they assign, seek, wait for
- * records and take them. The {@link SlotKeeper} fetches them in the background. Thread-safe. Its
- * monitor is the consumer's lock, which is never held while records are decoded.
+ * records and take them. The {@link ConsumerFetcher} fetches them in the background. Thread-safe.
+ * Its monitor is the consumer's lock, which is never held while records are decoded.
  */
 final class FetchSession {
     private static final Logger LOG = LoggerFactory.getLogger(FetchSession.class);
@@ -38,9 +38,9 @@ final class FetchSession {
     record Loan(PartitionReader reader, ChunkDecoder decoder, int turn) {}
 
     private final ConsumerSettings settings;
-    private final Connection connection;
+    private final ClusterConnection connection;
     private final AssignedReaders readers = new AssignedReaders();
-    private final SlotKeeper slots;
+    private final ConsumerFetcher slots;
     private final Runnable onMetadata = this::assignNewPartitions;
 
     /** Topics whose new partitions are read, with the number of partitions seen so far. */
@@ -49,10 +49,10 @@ final class FetchSession {
     private PartitionReader unstarted; // whose start was awaited in vain; null if none
     private boolean woken;
 
-    FetchSession(ConsumerSettings settings, Connection connection) {
+    FetchSession(ConsumerSettings settings, ClusterConnection connection) {
         this.settings = settings;
         this.connection = connection;
-        this.slots = new SlotKeeper(settings, connection, readers, this);
+        this.slots = new ConsumerFetcher(settings, connection, readers, this);
         slots.start();
         connection.metadata().addListener(onMetadata);
     }
@@ -70,7 +70,7 @@ final class FetchSession {
     }
 
     /** Assigns the partitions that a topic has, and those that it gets later. */
-    synchronized void assignAll(TopicInfo topic, StartFrom start) {
+    synchronized void assignAll(KnownTopic topic, StartFrom start) {
         followed.put(topic.topic(), topic.partitionCount());
         assign(
                 partitions(topic.topic(), 0, topic.partitionCount())
@@ -87,7 +87,7 @@ final class FetchSession {
         for (String topic : List.copyOf(followed.keySet())) {
             int seen = followed.get(topic);
             int count =
-                    connection.metadata().known(topic).map(TopicInfo::partitionCount).orElse(seen);
+                    connection.metadata().known(topic).map(KnownTopic::partitionCount).orElse(seen);
             followed.put(topic, count);
             if (count > seen) {
                 Set<PartitionRef> assigned = readers.partitions();

@@ -10,8 +10,8 @@ import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.PartitionRoute;
 import io.taffrail.client.connection.RetryDelays;
-import io.taffrail.client.connection.Route;
 import io.taffrail.model.TopicId;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -43,14 +43,14 @@ final class PartitionReader {
     private final PartitionRef partition;
     private final long endOffset;
     private final RetryDelays backoff = new RetryDelays();
-    private final FollowerPause followerPause = new FollowerPause();
+    private final FollowerFetchBackoff followerPause = new FollowerFetchBackoff();
     private final Deque<FetchedChunk> chunks = new ArrayDeque<>();
 
     private StartFrom start;
     private Position position; // without the topic id
     private Optional<TopicId> topicId = Optional.empty(); // known after a slot was opened
     private ChunkDecoder decoder; // null if there is none
-    private FetchStream.Slot slot; // null if there is none
+    private ConsumerFetchStream.Slot slot; // null if there is none
     private boolean opening;
     private boolean opened;
     private boolean isForwarded;
@@ -93,7 +93,7 @@ final class PartitionReader {
         return backoff;
     }
 
-    FollowerPause followerPause() {
+    FollowerFetchBackoff followerPause() {
         return followerPause;
     }
 
@@ -234,7 +234,7 @@ final class PartitionReader {
      *
      * @param route broker and leader epoch that the request named
      */
-    void useSlot(FetchStream.Slot begun, long window, Route route, long nowNanos) {
+    void useSlot(ConsumerFetchStream.Slot begun, long window, PartitionRoute route, long nowNanos) {
         slot = begun;
         opened = false;
         slotSinceNanos = nowNanos;
@@ -246,7 +246,7 @@ final class PartitionReader {
     }
 
     /** Returns the present slot, or empty if there is none. */
-    Optional<FetchStream.Slot> slot() {
+    Optional<ConsumerFetchStream.Slot> slot() {
         return Optional.ofNullable(slot);
     }
 
@@ -265,7 +265,7 @@ final class PartitionReader {
         return slot != null && !opened && nowNanos - slotSinceNanos >= nanos;
     }
 
-    boolean isAt(FetchStream.Slot other) {
+    boolean isAt(ConsumerFetchStream.Slot other) {
         return slot == other;
     }
 

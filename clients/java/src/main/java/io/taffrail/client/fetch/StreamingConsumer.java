@@ -10,8 +10,8 @@ import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.ListedOffset;
 import io.taffrail.client.admin.OffsetSpec;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Waits;
+import io.taffrail.client.connection.BlockingWaits;
+import io.taffrail.client.connection.ClusterConnection;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -24,11 +24,12 @@ import java.util.Set;
 
 /**
  * Implementation of {@link Consumer}. {@link FetchSession} holds all state under its lock, and its
- * {@link SlotKeeper} keeps the slots of the partitions open. Records are decoded outside that lock.
+ * {@link ConsumerFetcher} keeps the slots of the partitions open. Records are decoded outside that
+ * lock.
  */
 public final class StreamingConsumer implements Consumer {
     private final ConsumerSettings settings;
-    private final Connection connection;
+    private final ClusterConnection connection;
     private final Admin admin;
     private final Runnable onClose;
     private final FetchSession session;
@@ -41,7 +42,10 @@ public final class StreamingConsumer implements Consumer {
      * @param onClose run after the consumer was closed
      */
     public StreamingConsumer(
-            ConsumerSettings settings, Connection connection, Admin admin, Runnable onClose) {
+            ConsumerSettings settings,
+            ClusterConnection connection,
+            Admin admin,
+            Runnable onClose) {
         this.settings = settings;
         this.connection = connection;
         this.admin = admin;
@@ -72,7 +76,7 @@ public final class StreamingConsumer implements Consumer {
 
     @Override
     public void assignAll(String topic, StartFrom start) {
-        session.assignAll(Waits.await(connection.metadata().topic(topic)), start);
+        session.assignAll(BlockingWaits.await(connection.metadata().topic(topic)), start);
     }
 
     @Override
@@ -97,11 +101,11 @@ public final class StreamingConsumer implements Consumer {
      */
     public List<ConsumerRecord> poll(Duration timeout, int maxRecords, boolean onePartition) {
         synchronized (polling) {
-            long deadlineNanos = System.nanoTime() + Waits.nanos(timeout);
+            long deadlineNanos = System.nanoTime() + BlockingWaits.nanos(timeout);
             List<ConsumerRecord> records = new ArrayList<>();
             while (true) {
                 session.throwFailure();
-                Waits.requireNotInterrupted();
+                BlockingWaits.requireNotInterrupted();
                 takeRecords(records, maxRecords, onePartition);
                 session.sendGrants();
                 if (!records.isEmpty() || !session.awaitRecords(deadlineNanos)) {
@@ -171,7 +175,7 @@ public final class StreamingConsumer implements Consumer {
         Map<PartitionRef, OffsetSpec> specs = new LinkedHashMap<>();
         partitions.forEach(partition -> specs.put(partition, spec));
         Map<PartitionRef, Long> offsets = new LinkedHashMap<>();
-        for (var found : Waits.await(admin.listOffsets(specs)).entrySet()) {
+        for (var found : BlockingWaits.await(admin.listOffsets(specs)).entrySet()) {
             ListedOffset offset = found.getValue();
             if (offset.error().isPresent()) {
                 throw offset.error().get();

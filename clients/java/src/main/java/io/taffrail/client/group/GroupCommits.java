@@ -7,9 +7,9 @@ import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Failure;
-import io.taffrail.client.connection.UnaryCall;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.RetryingCall;
+import io.taffrail.client.connection.RpcFailure;
 import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.group.GrantedPosition;
@@ -38,11 +38,11 @@ final class GroupCommits {
 
     private static final int LONGEST_PAUSE_MS = 1_000;
 
-    private final Connection connection;
+    private final ClusterConnection connection;
     private final String groupId;
     private final GroupMembership membership;
     private final MemberPositions positions;
-    private final MemberOutputs outputs;
+    private final MemberOutputBarrier outputs;
     private final List<CompletableFuture<Void>> waiting = new ArrayList<>(); // for the next request
     private boolean running;
     private boolean pausing; // after an automatic commit
@@ -50,11 +50,11 @@ final class GroupCommits {
     private volatile Optional<TaffrailException> lastFailure = Optional.empty();
 
     GroupCommits(
-            Connection connection,
+            ClusterConnection connection,
             String groupId,
             GroupMembership membership,
             MemberPositions positions,
-            MemberOutputs outputs) {
+            MemberOutputBarrier outputs) {
         this.connection = connection;
         this.groupId = groupId;
         this.membership = membership;
@@ -188,7 +188,7 @@ final class GroupCommits {
                         .setGroupId(groupId)
                         .addAllPositions(GroupPositionTranslator.toProto(sent))
                         .build();
-        return UnaryCall.readAt( // a repetition changes nothing
+        return RetryingCall.readAt( // a repetition changes nothing
                         membership.broker(),
                         connection,
                         GroupServiceGrpc.getCommitMethod(),
@@ -211,7 +211,7 @@ final class GroupCommits {
                 positions.committed(position);
                 continue;
             }
-            Failure failure = Failure.of(response.getResults(n), connection.door());
+            RpcFailure failure = RpcFailure.of(response.getResults(n), connection.door());
             if (failure.is(LogError.GRANT_LOST)) {
                 positions.lost(position);
             } else {

@@ -11,12 +11,12 @@ import io.taffrail.api.v1.JoinRequest;
 import io.taffrail.api.v1.JoinResponse;
 import io.taffrail.api.v1.Membership;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Failure;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.ConnectionPurpose;
 import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.RetryDelays;
+import io.taffrail.client.connection.RpcFailure;
 import io.taffrail.client.connection.StreamCall;
-import io.taffrail.client.connection.Traffic;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -51,7 +51,7 @@ final class GroupMembership {
     /** Time in which a member that has not joined yet can leave. */
     private static final Duration LEAVE_PATIENCE = Duration.ofSeconds(1);
 
-    private final Connection connection;
+    private final ClusterConnection connection;
     private final Membership terms;
     private final MemberPositions positions;
     private final Runnable onFailure;
@@ -82,7 +82,7 @@ final class GroupMembership {
      *     block.
      */
     GroupMembership(
-            Connection connection,
+            ClusterConnection connection,
             Membership terms,
             MemberPositions positions,
             Runnable onFailure) {
@@ -118,7 +118,7 @@ final class GroupMembership {
                     StreamCall.begin(
                             connection.channels(),
                             address,
-                            Traffic.CONTROL,
+                            ConnectionPurpose.CONTROL,
                             GroupServiceGrpc.getJoinMethod(),
                             new Metadata(),
                             response -> onResponse(stream, response),
@@ -186,7 +186,7 @@ final class GroupMembership {
         }
     }
 
-    private void onEnd(int stream, Failure why) {
+    private void onEnd(int stream, RpcFailure why) {
         synchronized (positions) {
             if (stream != streams || call == null) {
                 return;
@@ -225,7 +225,7 @@ final class GroupMembership {
         onFailure.run();
     }
 
-    private Duration delayAfter(Failure why) {
+    private Duration delayAfter(RpcFailure why) {
         Duration random =
                 Duration.ofMillis(ThreadLocalRandom.current().nextLong(MAX_FIRST_DELAY_MS));
         if (refusalsInRow > 0) {
@@ -258,7 +258,7 @@ final class GroupMembership {
             if (call != null && nowMs() - heardMs > patienceMs) {
                 connection.channels().failed(address);
                 call.cancel("the broker stopped responding");
-                onEnd(streams, Failure.local("the broker stopped responding", address));
+                onEnd(streams, RpcFailure.local("the broker stopped responding", address));
             }
         }
     }

@@ -54,7 +54,7 @@ final class MemberPositions {
 
     private final String groupId;
     private final boolean announcesRevocations;
-    private final MemberOutputs outputs;
+    private final MemberOutputBarrier outputs;
     private final Runnable onChange;
     private final MemberState state = new MemberState();
     private final Set<TopicPartition> announced = new HashSet<>();
@@ -84,7 +84,7 @@ final class MemberPositions {
     MemberPositions(
             String groupId,
             boolean announcesRevocations,
-            MemberOutputs outputs,
+            MemberOutputBarrier outputs,
             Runnable onChange) {
         this.groupId = groupId;
         this.announcesRevocations = announcesRevocations;

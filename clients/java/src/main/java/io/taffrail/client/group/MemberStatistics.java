@@ -14,14 +14,14 @@ final class MemberStatistics {
     private final MemberPositions positions;
     private final StreamingConsumer reader;
     private final ReaderAssignment assignment;
-    private final PartitionEnds ends;
+    private final HighWatermarkPoller ends;
 
     MemberStatistics(
             GroupMembership membership,
             MemberPositions positions,
             StreamingConsumer reader,
             ReaderAssignment assignment,
-            PartitionEnds ends) {
+            HighWatermarkPoller ends) {
         this.membership = membership;
         this.positions = positions;
         this.reader = reader;
@@ -55,7 +55,7 @@ final class MemberStatistics {
     }
 
     private ConsumerStats.Partition statsOf(MemberPositions.Progress progress) {
-        PartitionRef partition = Assignments.ref(progress.processed());
+        PartitionRef partition = MemberAssignmentState.ref(progress.processed());
         return ends.stats(partition, progress, assignment.fetchedEnd(partition));
     }
 

@@ -9,7 +9,7 @@ import io.taffrail.client.GroupConsumerSettings;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.model.group.GrantedPosition;
 import java.util.Collection;
 import java.util.List;
@@ -58,7 +58,7 @@ public final class ProcessorInput {
             String groupId,
             Collection<String> topics,
             GroupConsumerSettings settings,
-            Connection connection,
+            ClusterConnection connection,
             Admin admin,
             Runnable onClose) {
         this.admin = admin;
@@ -122,7 +122,8 @@ public final class ProcessorInput {
             return;
         }
         for (ConsumerRecord last : lastRecords) {
-            consumer.positions().processed(last.grant().orElseThrow().at(Assignments.after(last)));
+            consumer.positions()
+                    .processed(last.grant().orElseThrow().at(MemberAssignmentState.after(last)));
             finished.remove(last.partitionRef(), last);
         }
     }
@@ -156,7 +157,7 @@ public final class ProcessorInput {
         GrantedPosition grant = consumer.readerAssignment().requireAssigned(partition);
         long committed = grant.position().offset();
         if (offset > committed) {
-            new StartOffsets(admin, partition).requireInLog(offset);
+            new StartOffsetLookup(admin, partition).requireInLog(offset);
         }
         if (offset != committed) { // else the position keeps its leader epoch
             consumer.readerAssignment()

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.group;
 
-import static io.taffrail.client.group.Assignments.after;
-import static io.taffrail.client.group.Assignments.isSame;
-import static io.taffrail.client.group.Assignments.ref;
+import static io.taffrail.client.group.MemberAssignmentState.after;
+import static io.taffrail.client.group.MemberAssignmentState.isSame;
+import static io.taffrail.client.group.MemberAssignmentState.ref;
 
 import io.taffrail.client.Consumer;
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.connection.ClusterMetadata;
-import io.taffrail.client.connection.Connection;
 import io.taffrail.client.fetch.StreamingConsumer;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogPosition;
@@ -31,8 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Partitions that a group consumer reads. Owns the {@link Assignments} and keeps the reader in step
- * with them: only this class assigns, moves and pauses the reader's partitions.
+ * Partitions that a group consumer reads. Owns the {@link MemberAssignmentState} and keeps the
+ * reader in step with them: only this class assigns, moves and pauses the reader's partitions.
  *
  * <p>Thread-safe: the polling thread, the application's other threads and the client's timer call
  * it, and it takes the consumer's monitor. The unannounced partitions need no lock, because only
@@ -44,12 +44,12 @@ final class ReaderAssignment {
     /** Delay before a topic that a broker does not know is read again. */
     private static final Duration UNKNOWN_TOPIC_DELAY = Duration.ofSeconds(1);
 
-    private final Connection connection;
+    private final ClusterConnection connection;
     private final StreamingConsumer reader;
     private final MemberPositions positions;
     private final ReturnedRecords returned;
     private final Object lock;
-    private final Assignments assignments = new Assignments();
+    private final MemberAssignmentState assignments = new MemberAssignmentState();
 
     /**
      * Creates an assignment without partitions.
@@ -57,7 +57,7 @@ final class ReaderAssignment {
      * @param lock monitor of the consumer
      */
     ReaderAssignment(
-            Connection connection,
+            ClusterConnection connection,
             StreamingConsumer reader,
             MemberPositions positions,
             ReturnedRecords returned,
@@ -70,9 +70,9 @@ final class ReaderAssignment {
     }
 
     /** Reads what is assigned now. Returns the change, of which the application must learn. */
-    Assignments.Change follow(MemberPositions.Assignment now) {
+    MemberAssignmentState.Change follow(MemberPositions.Assignment now) {
         synchronized (lock) {
-            Assignments.Change change = assignments.follow(now);
+            MemberAssignmentState.Change change = assignments.follow(now);
             change.stopped().forEach(reader::unassign);
             Map<PartitionRef, StartFrom> added = new LinkedHashMap<>();
             change.started()

@@ -4,7 +4,7 @@ package io.taffrail.client.group;
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.connection.HealthLog;
-import io.taffrail.client.connection.LogLimit;
+import io.taffrail.client.connection.LogMessageLimiter;
 import io.taffrail.model.group.GrantedPosition;
 import java.util.Collection;
 import java.util.Map;
@@ -18,7 +18,7 @@ final class ReturnedRecords {
     private final String groupId;
     private final Set<String> topics;
     private final Map<PartitionRef, GrantedPosition> ends = new ConcurrentHashMap<>();
-    private final LogLimit limit = new LogLimit();
+    private final LogMessageLimiter limit = new LogMessageLimiter();
 
     ReturnedRecords(String groupId, Collection<String> topics) {
         this.groupId = groupId;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.group;
 
-import static io.taffrail.client.group.Assignments.after;
+import static io.taffrail.client.group.MemberAssignmentState.after;
 
 import io.taffrail.client.Admin;
 import io.taffrail.client.AssignmentListener;
@@ -13,8 +13,8 @@ import io.taffrail.client.GroupConsumerSettings;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Waits;
+import io.taffrail.client.connection.BlockingWaits;
+import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.fetch.StreamingConsumer;
 import io.taffrail.model.LogError;
 import io.taffrail.model.group.GrantedPosition;
@@ -43,23 +43,23 @@ public final class StreamingGroupConsumer implements GroupConsumer {
 
     private final GroupConsumerSettings settings;
     private final String groupId;
-    private final Connection connection;
+    private final ClusterConnection connection;
     private final Admin admin;
     private final Runnable onClose;
     private final StreamingConsumer reader;
-    private final MemberOutputs outputs;
+    private final MemberOutputBarrier outputs;
     private final MemberPositions positions;
     private final GroupMembership membership;
     private final GroupCommits commits;
     private final MemberStatistics statistics;
-    private final LastCommits lastCommits;
+    private final ClosingCommits lastCommits;
     private final ReturnedRecords returned;
     private final ReaderAssignment readerAssignment;
-    private final ListenerCalls listener;
-    private final MemberReads reads;
+    private final AssignmentNotifier listener;
+    private final GroupConsumerPoller reads;
     private final Object polling = new Object();
 
-    private final PollPace pace; // guarded by polling
+    private final AdaptivePollLimit pace; // guarded by polling
     private boolean finishing; // guarded by polling
     private PolledRecords lastPoll = PolledRecords.NONE; // guarded by polling
     private long returnedCount; // guarded by polling
@@ -78,7 +78,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             String groupId,
             Collection<String> topics,
             GroupConsumerSettings settings,
-            Connection connection,
+            ClusterConnection connection,
             Admin admin,
             Runnable onClose) {
         this.settings = settings;
@@ -86,10 +86,11 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         this.connection = connection;
         this.admin = admin;
         this.onClose = onClose;
-        this.pace = new PollPace(settings);
+        this.pace = new AdaptivePollLimit(settings);
         this.returned = new ReturnedRecords(groupId, topics);
         this.reader = new StreamingConsumer(settings.reading(), connection, admin, () -> {});
-        this.outputs = new MemberOutputs(connection.outputs().newWatch(), groupId, reader::wakeup);
+        this.outputs =
+                new MemberOutputBarrier(connection.outputs().newWatch(), groupId, reader::wakeup);
         this.positions =
                 new MemberPositions(
                         groupId,
@@ -99,7 +100,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         this.membership =
                 new GroupMembership(
                         connection,
-                        MembershipTerms.of(
+                        JoinSettingsTranslator.of(
                                 groupId, topics, settings, connection.settings().clientId()),
                         positions,
                         reader::wakeup);
@@ -111,17 +112,18 @@ public final class StreamingGroupConsumer implements GroupConsumer {
                         positions,
                         reader,
                         readerAssignment,
-                        new PartitionEnds(connection, admin, this::assignment));
+                        new HighWatermarkPoller(connection, admin, this::assignment));
         this.lastCommits =
-                new LastCommits(connection, groupId, membership, positions, outputs, commits);
+                new ClosingCommits(connection, groupId, membership, positions, outputs, commits);
         this.listener =
-                new ListenerCalls(settings.listener(), readerAssignment, positions, () -> left);
-        this.reads = new MemberReads(this, reader, listener);
+                new AssignmentNotifier(
+                        settings.listener(), readerAssignment, positions, () -> left);
+        this.reads = new GroupConsumerPoller(this, reader, listener);
     }
 
     @Override
     public List<ConsumerRecord> poll(Duration timeout) {
-        long timeoutNanos = Waits.nanos(timeout);
+        long timeoutNanos = BlockingWaits.nanos(timeout);
         return pollWith(
                 false,
                 nowNanos -> {
@@ -139,7 +141,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             throw new IllegalArgumentException(
                     "maxRecords is " + maxRecords + ": allowed is 1 and above");
         }
-        long timeoutNanos = Waits.nanos(timeout);
+        long timeoutNanos = BlockingWaits.nanos(timeout);
         return pollWith(true, nowNanos -> reads.collect(nowNanos + timeoutNanos, maxRecords));
     }
 
@@ -157,7 +159,8 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         }
         synchronized (polling) {
             requireOpen();
-            Waits.requireNotInterrupted(); // first, because the last records may be unfinished
+            BlockingWaits
+                    .requireNotInterrupted(); // first, because the last records may be unfinished
             long nowNanos = System.nanoTime();
             membership.start();
             if (settings.autoCommit()) {
@@ -197,7 +200,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         return readerAssignment;
     }
 
-    MemberOutputs outputs() {
+    MemberOutputBarrier outputs() {
         return outputs;
     }
 
@@ -263,7 +266,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             return;
         }
         try {
-            Waits.await(commit);
+            BlockingWaits.await(commit);
         } catch (TaffrailException e) {
             outputs.throwLoss(); // so that close does not throw it again
             throw e;
@@ -297,7 +300,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     public void seek(PartitionRef partition, StartFrom start) {
         requireOwnCommits(); // the records before the new position count as processed (T6)
         GrantedPosition grant = readerAssignment.requireAssigned(partition);
-        StartFrom.AtOffset target = new StartOffsets(admin, partition).find(start);
+        StartFrom.AtOffset target = new StartOffsetLookup(admin, partition).find(start);
         if (target.topicId().filter(id -> !id.equals(grant.partition().topicId())).isPresent()) {
             throw TaffrailException.of(
                     LogError.UNKNOWN_TOPIC,
@@ -306,7 +309,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         }
         if (start instanceof StartFrom.AtOffset && readerAssignment.mayBeBeyondEnd(grant, target)) {
             boolean isOutage = connection.channels().outageLog().failure().isPresent();
-            new StartOffsets(admin, partition)
+            new StartOffsetLookup(admin, partition)
                     .checkInLog(
                             target.offset(), isOutage ? SEEK_PATIENCE_IN_OUTAGE : SEEK_PATIENCE);
         }

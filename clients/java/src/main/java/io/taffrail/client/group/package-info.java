@@ -2,8 +2,8 @@
 /**
  * Implementation of the group consumer. {@link io.taffrail.client.group.GroupMembership} talks to
  * the group's coordinator in the background. {@link io.taffrail.client.group.MemberPositions} knows
- * how far each partition is processed. {@link io.taffrail.client.group.MemberReads} reads the
- * assigned partitions with the consumer of {@code client.fetch}, in the thread that calls {@code
- * poll}. Internal.
+ * how far each partition is processed. {@link io.taffrail.client.group.GroupConsumerPoller} reads
+ * the assigned partitions with the consumer of {@code client.fetch}, in the thread that calls
+ * {@code poll}. Internal.
  */
 package io.taffrail.client.group;

@@ -3,7 +3,7 @@ package io.taffrail.client.process;
 
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.PartitionRef;
-import io.taffrail.client.group.RecordBytes;
+import io.taffrail.client.group.RecordMemoryEstimate;
 import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -19,8 +19,8 @@ import java.util.Queue;
  * Schedule of lists with equal shares of the partitions. The caller reports the outcome of a list
  * before any other call.
  */
-final class BatchSchedule implements Schedule<BatchSchedule.Batch> {
-    record Batch(List<ConsumerRecord> records, long failures) implements Schedule.Task {}
+final class BatchSchedule implements HandlerSchedule<BatchSchedule.Batch> {
+    record Batch(List<ConsumerRecord> records, long failures) implements HandlerSchedule.Task {}
 
     private final int maxRecords;
     private final long maxWaitNanos;
@@ -44,7 +44,8 @@ final class BatchSchedule implements Schedule<BatchSchedule.Batch> {
     @Override
     public boolean wants(PartitionRef partition) {
         Queue<ConsumerRecord> buffer = buffers.get(partition);
-        return bytes < RecordBytes.FULL_LIST && (buffer == null || buffer.size() < maxRecords);
+        return bytes < RecordMemoryEstimate.FULL_LIST
+                && (buffer == null || buffer.size() < maxRecords);
     }
 
     @Override
@@ -60,7 +61,7 @@ final class BatchSchedule implements Schedule<BatchSchedule.Batch> {
         }
         buffer.addAll(records);
         count += records.size();
-        bytes += RecordBytes.of(records);
+        bytes += RecordMemoryEstimate.of(records);
     }
 
     @Override
@@ -71,7 +72,7 @@ final class BatchSchedule implements Schedule<BatchSchedule.Batch> {
         if (count == 0) {
             return NEVER;
         }
-        return count >= maxRecords || bytes >= RecordBytes.FULL_LIST
+        return count >= maxRecords || bytes >= RecordMemoryEstimate.FULL_LIST
                 ? waitingSince
                 : waitingSince + maxWaitNanos;
     }
@@ -93,12 +94,12 @@ final class BatchSchedule implements Schedule<BatchSchedule.Batch> {
         long bytesBefore = bytes;
         while (count > 0
                 && records.size() < maxRecords
-                && bytesBefore - bytes < RecordBytes.FULL_LIST) {
+                && bytesBefore - bytes < RecordMemoryEstimate.FULL_LIST) {
             Queue<ConsumerRecord> buffer = turns.remove();
             ConsumerRecord record = buffer.remove();
             records.add(record);
             count--;
-            bytes -= RecordBytes.of(record);
+            bytes -= RecordMemoryEstimate.of(record);
             if (buffer.isEmpty()) {
                 buffers.remove(record.partitionRef());
             } else {
@@ -114,7 +115,7 @@ final class BatchSchedule implements Schedule<BatchSchedule.Batch> {
     }
 
     @Override
-    public void repeat(Batch batch, Outcome.Again how, long now) {
+    public void repeat(Batch batch, HandlerOutcome.Again how, long now) {
         againAt = now + how.delay().toNanos();
         if (how.alone()) {
             batch.records()
@@ -137,7 +138,7 @@ final class BatchSchedule implements Schedule<BatchSchedule.Batch> {
         if (buffer != null) {
             turns.removeIf(each -> each.element().partitionRef().equals(partition));
             count -= buffer.size();
-            bytes -= RecordBytes.of(buffer);
+            bytes -= RecordMemoryEstimate.of(buffer);
         }
         for (int left = again.size(); left > 0; left--) {
             Batch batch = again.remove();

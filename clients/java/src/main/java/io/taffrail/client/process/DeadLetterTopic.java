@@ -6,7 +6,7 @@ import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.produce.StreamingProducer;
 import io.taffrail.client.produce.TracedProducer;
 import io.taffrail.model.LogError;
@@ -30,14 +30,17 @@ final class DeadLetterTopic implements AutoCloseable {
 
     private static final Duration STOP_CHECK = Duration.ofMillis(100);
 
-    private final Connection connection;
+    private final ClusterConnection connection;
     private final String groupId;
     private final FailurePolicy policy;
     private final BooleanSupplier stopped;
     private final Map<Compression, Producer> producers = new ConcurrentHashMap<>();
 
     DeadLetterTopic(
-            Connection connection, String groupId, FailurePolicy policy, BooleanSupplier stopped) {
+            ClusterConnection connection,
+            String groupId,
+            FailurePolicy policy,
+            BooleanSupplier stopped) {
         this.connection = connection;
         this.groupId = groupId;
         this.policy = policy;
@@ -56,7 +59,7 @@ final class DeadLetterTopic implements AutoCloseable {
     boolean store(ConsumerRecord record, long failures, Exception error)
             throws InterruptedException {
         ProducerRecord letter =
-                DeadLetter.of(
+                DeadLetterFormat.of(
                         policy.retry().deadLetterTopic().orElseThrow(),
                         record,
                         groupId,

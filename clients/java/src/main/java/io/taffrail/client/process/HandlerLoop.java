@@ -22,7 +22,7 @@ import java.util.stream.Collectors;
  *
  * @param <T> type of the tasks
  */
-final class HandlerLoop<T extends Schedule.Task> {
+final class HandlerLoop<T extends HandlerSchedule.Task> {
     /** Time after which a busy loop commits, and looks at the assignment and other partitions. */
     private static final long TURN_NANOS = Duration.ofMillis(10).toNanos();
 
@@ -30,21 +30,21 @@ final class HandlerLoop<T extends Schedule.Task> {
     private static final long IDLE_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final ProcessorInput input;
-    private final Schedule<T> schedule;
-    private final Ownership ownership;
-    private final Workers<T> workers;
-    private final Counters counters;
+    private final HandlerSchedule<T> schedule;
+    private final ProcessorPartitions ownership;
+    private final HandlerThreads<T> workers;
+    private final ProcessorCounters counters;
     private final AtomicBoolean stopped;
-    private final BiConsumer<T, Outcome> onOutcome = this::apply;
+    private final BiConsumer<T, HandlerOutcome> onOutcome = this::apply;
     private final long startNanos = System.nanoTime();
     private Throwable failure; // null if there is none
 
     HandlerLoop(
             ProcessorInput input,
-            Schedule<T> schedule,
-            Ownership ownership,
-            Workers<T> workers,
-            Counters counters,
+            HandlerSchedule<T> schedule,
+            ProcessorPartitions ownership,
+            HandlerThreads<T> workers,
+            ProcessorCounters counters,
             AtomicBoolean stopped) {
         this.input = input;
         this.schedule = schedule;
@@ -104,11 +104,11 @@ final class HandlerLoop<T extends Schedule.Task> {
         return true;
     }
 
-    private void apply(T task, Outcome outcome) {
-        if (outcome instanceof Outcome.Again again) {
+    private void apply(T task, HandlerOutcome outcome) {
+        if (outcome instanceof HandlerOutcome.Again again) {
             schedule.repeat(task, again, now());
             counters.retrying = schedule.retrying();
-        } else if (outcome instanceof Outcome.Fatal fatal) {
+        } else if (outcome instanceof HandlerOutcome.Fatal fatal) {
             fail(fatal.why());
         } else {
             schedule.finish(task);
@@ -151,7 +151,10 @@ final class HandlerLoop<T extends Schedule.Task> {
     }
 
     private long idleNanos() {
-        long due = Math.min(ownership.due(), input.mayProcess() ? schedule.due() : Schedule.NEVER);
+        long due =
+                Math.min(
+                        ownership.due(),
+                        input.mayProcess() ? schedule.due() : HandlerSchedule.NEVER);
         return Math.min(IDLE_NANOS, due - now());
     }
 

@@ -3,7 +3,7 @@ package io.taffrail.client.process;
 
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.PartitionRef;
-import io.taffrail.client.group.RecordBytes;
+import io.taffrail.client.group.RecordMemoryEstimate;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -14,14 +14,14 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /** Schedule of single records. Partitions take turns after each record. */
-final class RecordSchedule implements Schedule<KeyOrder.Entry> {
-    private record Retry(long due, KeyOrder.Entry entry) {}
+final class RecordSchedule implements HandlerSchedule<KeyOrderedWindow.Entry> {
+    private record Retry(long due, KeyOrderedWindow.Entry entry) {}
 
     private final int concurrency;
-    private final Map<PartitionRef, KeyOrder> partitions = new LinkedHashMap<>();
+    private final Map<PartitionRef, KeyOrderedWindow> partitions = new LinkedHashMap<>();
 
     /** Partitions in which a record may begin, each once. */
-    private final Queue<KeyOrder> turns = new ArrayDeque<>();
+    private final Queue<KeyOrderedWindow> turns = new ArrayDeque<>();
 
     private final Queue<Retry> retries = new PriorityQueue<>(Comparator.comparingLong(Retry::due));
     private final Map<PartitionRef, Integer> repeats = new LinkedHashMap<>();
@@ -33,36 +33,36 @@ final class RecordSchedule implements Schedule<KeyOrder.Entry> {
 
     @Override
     public boolean wants(PartitionRef partition) {
-        KeyOrder order = partitions.get(partition);
+        KeyOrderedWindow order = partitions.get(partition);
         return order == null
                 || order.isDropped()
-                || order.wants(RecordBytes.FULL_LIST / partitions.size());
+                || order.wants(RecordMemoryEstimate.FULL_LIST / partitions.size());
     }
 
     @Override
     public void add(List<ConsumerRecord> records, long now) {
-        KeyOrder order =
+        KeyOrderedWindow order =
                 partitions.compute(
                         records.get(0).partitionRef(),
                         (partition, known) ->
                                 known == null || known.isDropped()
-                                        ? new KeyOrder(concurrency)
+                                        ? new KeyOrderedWindow(concurrency)
                                         : known);
         boolean hadTurn = order.hasNext();
         records.forEach(order::add);
         giveTurn(order, hadTurn);
     }
 
-    private void giveTurn(KeyOrder order, boolean hadTurn) {
+    private void giveTurn(KeyOrderedWindow order, boolean hadTurn) {
         if (!hadTurn && order.hasNext()) {
             turns.add(order);
         }
     }
 
     @Override
-    public KeyOrder.Entry next(long now) {
+    public KeyOrderedWindow.Entry next(long now) {
         while (due() <= now) {
-            KeyOrder.Entry entry = retries.remove().entry();
+            KeyOrderedWindow.Entry entry = retries.remove().entry();
             boolean hadTurn = entry.owner().hasNext();
             entry.owner().resume(entry);
             giveTurn(entry.owner(), hadTurn);
@@ -71,8 +71,8 @@ final class RecordSchedule implements Schedule<KeyOrder.Entry> {
             return null;
         }
         running++;
-        KeyOrder order = turns.remove();
-        KeyOrder.Entry entry = order.next();
+        KeyOrderedWindow order = turns.remove();
+        KeyOrderedWindow.Entry entry = order.next();
         giveTurn(order, false);
         return entry;
     }
@@ -83,7 +83,7 @@ final class RecordSchedule implements Schedule<KeyOrder.Entry> {
     }
 
     @Override
-    public void finish(KeyOrder.Entry entry) {
+    public void finish(KeyOrderedWindow.Entry entry) {
         running--;
         boolean hadTurn = entry.owner().hasNext();
         entry.owner().finish(entry);
@@ -91,7 +91,7 @@ final class RecordSchedule implements Schedule<KeyOrder.Entry> {
     }
 
     @Override
-    public void repeat(KeyOrder.Entry entry, Outcome.Again again, long now) {
+    public void repeat(KeyOrderedWindow.Entry entry, HandlerOutcome.Again again, long now) {
         running--;
         entry.owner().suspend(entry, again.failures());
         if (!entry.owner().isDropped()) {
@@ -108,11 +108,11 @@ final class RecordSchedule implements Schedule<KeyOrder.Entry> {
         return last;
     }
 
-    private static boolean hasEnded(KeyOrder order) {
+    private static boolean hasEnded(KeyOrderedWindow order) {
         return order.isDropped() && !order.isRunning();
     }
 
-    private void noteRepeats(PartitionRef partition, KeyOrder order) {
+    private void noteRepeats(PartitionRef partition, KeyOrderedWindow order) {
         int count = hasEnded(order) ? order.finishedAhead() : 0;
         if (count > 0) {
             repeats.put(partition, count);
@@ -128,7 +128,7 @@ final class RecordSchedule implements Schedule<KeyOrder.Entry> {
 
     @Override
     public void drop(PartitionRef partition) {
-        KeyOrder order = partitions.get(partition);
+        KeyOrderedWindow order = partitions.get(partition);
         if (order != null) {
             order.drop();
             turns.remove(order);

@@ -40,11 +40,11 @@ record AtomicAppend(
         return records.stream().mapToLong(BufferBudget::sizeOf).sum();
     }
 
-    List<Delivery> newDeliveries(
-            ProducerTurn turn, OptionalLong deferredNanos, boolean isBuffered) {
+    List<RecordFuture> newDeliveries(
+            ProducerExecutor turn, OptionalLong deferredNanos, boolean isBuffered) {
         return records.stream()
                 .map(each ->
-                        new Delivery(
+                        new RecordFuture(
                                         each.timestampMs().orElseThrow(),
                                         (int) BufferBudget.sizeOf(each),
                                         turn,

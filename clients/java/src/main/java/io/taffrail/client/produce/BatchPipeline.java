@@ -6,7 +6,7 @@ import static io.taffrail.model.Invariants.check;
 import io.taffrail.api.v1.ProduceAck;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Failure;
+import io.taffrail.client.connection.RpcFailure;
 import io.taffrail.model.LogError;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.util.ArrayDeque;
@@ -147,7 +147,7 @@ final class BatchPipeline {
      * Sends the next batch that is sealed. Returns false if there is none, or if too many are
      * unanswered.
      */
-    boolean sendNext(ProduceStream.Slot slot, long now) {
+    boolean sendNext(ProducerStream.Slot slot, long now) {
         if (unanswered.size() >= maxInFlight || !hasIdentity()) {
             return false;
         }
@@ -198,7 +198,7 @@ final class BatchPipeline {
         }
         int limit = Math.min(maxBatchBytes, refusedBatchBytes - 1);
         batch.fail(
-                Refusals.tooLarge(
+                UnstorableRecordCheck.tooLarge(
                         partition.toString(), batch.recordCount(), batch.entryBytes(), limit),
                 context.outcomes());
     }
@@ -257,7 +257,7 @@ final class BatchPipeline {
      * Remembers that the broker rejected the oldest batch as too large. This batch and others of
      * its size will be split.
      */
-    void refuseSizeOfOldest(Failure failure) {
+    void refuseSizeOfOldest(RpcFailure failure) {
         ProducerBatch oldest = again.peek();
         if (oldest == null) {
             failAll(failure.toException("cannot append to " + partition));

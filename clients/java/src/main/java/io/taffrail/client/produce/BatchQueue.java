@@ -73,7 +73,7 @@ final class BatchQueue {
      *
      * @throws IllegalArgumentException if no batch can hold the record
      */
-    synchronized Appended append(ProducerRecord record, Delivery delivery, Clock clock) {
+    synchronized Appended append(ProducerRecord record, RecordFuture delivery, Clock clock) {
         if (delivery.deferredNanos().isPresent()) {
             dateNewRecords(clock.nanoTime());
         }
@@ -97,7 +97,7 @@ final class BatchQueue {
     /**
      * Keeps deferred records of different ages apart, because a batch expires with its youngest.
      */
-    private boolean fitsOpen(Delivery delivery) {
+    private boolean fitsOpen(RecordFuture delivery) {
         long created = open.createdNanos();
         return open.payloadBytes() + delivery.bufferedBytes() <= batchBytes
                 && Math.abs(delivery.deferredNanos().orElse(created) - created) <= GROWTH_NANOS;
@@ -110,7 +110,7 @@ final class BatchQueue {
      */
     synchronized void appendAtomically(
             List<ProducerRecord> records,
-            List<Delivery> deliveries,
+            List<RecordFuture> deliveries,
             OptionalLong expectedOffset,
             Clock clock) {
         ProducerBatch batch = new ProducerBatch(partition, clock.nanoTime(), builders.apply(0));
@@ -129,7 +129,7 @@ final class BatchQueue {
         return sealedRecords + (open == null ? 0 : open.recordCount());
     }
 
-    private void appendToOpen(ProducerRecord record, Delivery delivery, Clock clock) {
+    private void appendToOpen(ProducerRecord record, RecordFuture delivery, Clock clock) {
         if (open != null) {
             try {
                 open.append(record, delivery);

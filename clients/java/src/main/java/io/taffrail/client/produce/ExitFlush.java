@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.produce;
 
-import io.taffrail.client.connection.Waits;
+import io.taffrail.client.connection.BlockingWaits;
 import java.time.Duration;
 import java.util.Collection;
 import java.util.concurrent.CompletableFuture;
@@ -61,12 +61,12 @@ public final class ExitFlush {
 
     void flush() {
         ending = true;
-        Supplier<Duration> left = Waits.countdown(timeout);
-        Waits.awaitDone(
+        Supplier<Duration> left = BlockingWaits.countdown(timeout);
+        BlockingWaits.awaitDone(
                 FailedRecords.sum(producers.stream().map(StreamingProducer::flushed).toList()),
                 left.get());
         if (closing) { // probably in another hook, so its records are not dropped
-            Waits.awaitDone(closed, left.get());
+            BlockingWaits.awaitDone(closed, left.get());
         }
         producers.forEach(StreamingProducer::reportExit);
     }

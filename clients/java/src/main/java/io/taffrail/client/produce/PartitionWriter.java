@@ -6,9 +6,9 @@ import io.taffrail.api.v1.ProduceAck;
 import io.taffrail.api.v1.ProduceOpen;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Failure;
+import io.taffrail.client.connection.PartitionRoute;
 import io.taffrail.client.connection.RetryDelays;
-import io.taffrail.client.connection.Route;
+import io.taffrail.client.connection.RpcFailure;
 import io.taffrail.model.Acks;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogError.Outcome;
@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * Depending on the broker's answer, it sends a batch again, to the same or another broker, splits
  * it, requests a new producer epoch, or fails the batch. Used only on the producer's thread.
  */
-final class PartitionWriter implements Departures.Partition {
+final class PartitionWriter implements LingerSchedule.Partition {
     private static final Logger LOG = LoggerFactory.getLogger(PartitionWriter.class);
 
     /**
@@ -53,7 +53,7 @@ final class PartitionWriter implements Departures.Partition {
     private final RetryDelays backoff = new RetryDelays();
     private final long requestPatienceNanos;
 
-    private ProduceStream.Slot slot; // null if there is none
+    private ProducerStream.Slot slot; // null if there is none
     private volatile boolean opened; // read by callers of send
     private boolean isForwarded;
     private boolean isLeaving; // for the leader, after the last answer of the forwarding broker
@@ -143,7 +143,7 @@ final class PartitionWriter implements Departures.Partition {
     }
 
     private void open(long now) {
-        Route route = context.connection().metadata().route(partition);
+        PartitionRoute route = context.connection().metadata().route(partition);
         ProduceOpen.Builder open =
                 ProduceOpen.newBuilder()
                         .setTopic(partition.topic())
@@ -193,7 +193,7 @@ final class PartitionWriter implements Departures.Partition {
         if (isLeaving && (context.settings().idempotent() || !hasUnanswered())) {
             moved = true;
             movedNanos = now;
-            ProduceStream.Slot former = slot;
+            ProducerStream.Slot former = slot;
             leaveSlot(true);
             former.letGo();
         }
@@ -215,12 +215,13 @@ final class PartitionWriter implements Departures.Partition {
 
     /** Leaves only this slot, because other slots of the same stream may work. */
     private void giveUpOpening() {
-        ProduceStream.Slot silent = slot;
+        ProducerStream.Slot silent = slot;
         context.connection().channels().failed(silent.address());
         silent.letGo();
         onClosed(
                 silent,
-                Failure.local("the broker did not open the partition in time", silent.address()));
+                RpcFailure.local(
+                        "the broker did not open the partition in time", silent.address()));
     }
 
     /** Moves to a new leader if there is one. Called after each metadata update. */
@@ -229,7 +230,7 @@ final class PartitionWriter implements Departures.Partition {
             return;
         }
         if (slot != null) {
-            ProduceStream.Slot former = slot;
+            ProducerStream.Slot former = slot;
             context.turn().later(graceForFormerLeader(), () -> leaveFormerLeader(former));
         } else if (backingOff) {
             pauses++;
@@ -261,7 +262,7 @@ final class PartitionWriter implements Departures.Partition {
      * Leaves a former leader that did not close the slot itself, because it hangs or is
      * disconnected.
      */
-    private void leaveFormerLeader(ProduceStream.Slot former) {
+    private void leaveFormerLeader(ProducerStream.Slot former) {
         if (slot == former && hasNewerLeader()) {
             leaveSlot(true);
             former.letGo();
@@ -282,11 +283,11 @@ final class PartitionWriter implements Departures.Partition {
         }
         pipeline.forgetIdentityRequest();
         if (!pipeline.isEmpty()) {
-            backOff(backoff.after(Failure.local(why.getMessage(), context.connection().door())));
+            backOff(backoff.after(RpcFailure.local(why.getMessage(), context.connection().door())));
         }
     }
 
-    void onOpened(ProduceStream.Slot from, Opened news) {
+    void onOpened(ProducerStream.Slot from, Opened news) {
         if (slot != from) {
             return;
         }
@@ -299,7 +300,7 @@ final class PartitionWriter implements Departures.Partition {
         pump();
     }
 
-    void onAck(ProduceStream.Slot from, ProduceAck ack) {
+    void onAck(ProducerStream.Slot from, ProduceAck ack) {
         if (slot != from) {
             return;
         }
@@ -321,9 +322,9 @@ final class PartitionWriter implements Departures.Partition {
     }
 
     /** Stops the producer, because it could not trust the answer to a repeated batch either. */
-    private void onFalseDuplicate(ProduceStream.Slot from) {
-        Failure failure =
-                Failure.lasting(
+    private void onFalseDuplicate(ProducerStream.Slot from) {
+        RpcFailure failure =
+                RpcFailure.lasting(
                         "the broker took new records for duplicates, because another writer uses"
                                 + " this producer's id; send them with a new producer",
                         from.address());
@@ -331,7 +332,7 @@ final class PartitionWriter implements Departures.Partition {
         context.onFenced().accept(failure);
     }
 
-    void onClosed(ProduceStream.Slot from, Failure failure) {
+    void onClosed(ProducerStream.Slot from, RpcFailure failure) {
         if (slot != from) {
             return;
         }
@@ -359,7 +360,7 @@ final class PartitionWriter implements Departures.Partition {
         pipeline.takeBackUnanswered(maybeStored);
     }
 
-    private void decide(Failure failure) {
+    private void decide(RpcFailure failure) {
         if (queue.isTransactional() && !failure.passes() && !failure.is(LogError.BATCH_TOO_LARGE)) {
             // Its batches cannot get another identity.
             if (!failure.is(LogError.PRODUCER_FENCED) || !pipeline.passOvertaken()) {
@@ -387,7 +388,7 @@ final class PartitionWriter implements Departures.Partition {
     }
 
     /** Returns whether the failure concerns only the oldest batch and not the whole partition. */
-    private static boolean isOfOneBatch(Failure failure) {
+    private static boolean isOfOneBatch(RpcFailure failure) {
         return failure.code() == io.grpc.Status.Code.INVALID_ARGUMENT
                 || failure.is(LogError.OFFSET_MISMATCH);
     }
@@ -412,7 +413,7 @@ final class PartitionWriter implements Departures.Partition {
 
     void failAll(TaffrailException why) {
         if (slot != null) {
-            ProduceStream.Slot left = slot;
+            ProducerStream.Slot left = slot;
             leaveSlot(true);
             left.letGo();
         }

@@ -23,7 +23,7 @@ import java.util.concurrent.CompletableFuture;
 final class ProducerBatch {
     private final PartitionRef partition;
     private final long createdNanos;
-    private final List<Delivery> deliveries;
+    private final List<RecordFuture> deliveries;
     private final CompletableFuture<Optional<FailedRecords>> done = new CompletableFuture<>();
     private RecordBatchBuilder builder; // null once the batch does not need its memory
     private ProducedBatch encoded; // null before encoding
@@ -47,11 +47,12 @@ final class ProducerBatch {
     }
 
     /** Creates an encoded part of another batch. */
-    private ProducerBatch(ProducerBatch whole, List<Delivery> deliveries, ProducedBatch encoded) {
+    private ProducerBatch(
+            ProducerBatch whole, List<RecordFuture> deliveries, ProducedBatch encoded) {
         this.partition = whole.partition;
         this.createdNanos = whole.createdNanos;
         this.deliveries = List.copyOf(deliveries);
-        this.bufferedBytes = deliveries.stream().mapToInt(Delivery::bufferedBytes).sum();
+        this.bufferedBytes = deliveries.stream().mapToInt(RecordFuture::bufferedBytes).sum();
         this.encoded = encoded;
         this.sequenced = whole.sequenced;
         this.attempts = whole.attempts;
@@ -67,7 +68,7 @@ final class ProducerBatch {
      * @throws IllegalArgumentException if the record does not fit into this batch, which is then
      *     unchanged
      */
-    void append(ProducerRecord record, Delivery delivery) {
+    void append(ProducerRecord record, RecordFuture delivery) {
         builder.append(delivery.timestampMs(), record.key(), record.value(), record.headers());
         deliveries.add(delivery);
         bufferedBytes += delivery.bufferedBytes();
@@ -135,7 +136,7 @@ final class ProducerBatch {
 
     /** Returns whether some records have a key and others have none. */
     boolean hasMixedKeys() {
-        return deliveries.stream().map(Delivery::hasKey).distinct().count() > 1;
+        return deliveries.stream().map(RecordFuture::hasKey).distinct().count() > 1;
     }
 
     OptionalLong expectedOffset() {
@@ -251,10 +252,10 @@ final class ProducerBatch {
      *
      * @param baseOffset offset of the first record; empty if the broker no longer knows it
      */
-    void complete(OptionalLong baseOffset, long appendTimeMs, Outcomes outcomes) {
+    void complete(OptionalLong baseOffset, long appendTimeMs, ProducerAccounting outcomes) {
         outcomes.stored(deliveries.size(), bufferedBytes());
         for (int n = 0; n < deliveries.size(); n++) {
-            Delivery delivery = deliveries.get(n);
+            RecordFuture delivery = deliveries.get(n);
             OptionalLong offset =
                     baseOffset.isPresent()
                             ? OptionalLong.of(baseOffset.getAsLong() + n)
@@ -265,10 +266,10 @@ final class ProducerBatch {
         done.complete(Optional.empty());
     }
 
-    void fail(TaffrailException why, Outcomes outcomes) {
+    void fail(TaffrailException why, ProducerAccounting outcomes) {
         outcomes.failed(partition.topic(), deliveries.size(), bufferedBytes(), why);
         TaffrailException thrown = maybeStored ? why.withMaybeStored() : why;
-        long buffered = deliveries.stream().filter(Delivery::isBuffered).count();
+        long buffered = deliveries.stream().filter(RecordFuture::isBuffered).count();
         outcomes.bufferedFailed(partition.topic(), buffered, thrown);
         deliveries.forEach(delivery -> delivery.completeExceptionally(thrown));
         done.complete(Optional.of(new FailedRecords(deliveries.size(), thrown, maybeStored)));

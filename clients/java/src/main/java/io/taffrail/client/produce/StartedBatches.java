@@ -9,19 +9,19 @@ import java.util.concurrent.atomic.AtomicBoolean;
 /**
  * Writers whose queues have begun a batch. The producer's thread hears of them together, when the
  * first has lingered, and not by a wake-up for each. It hears at once of one that comes after a
- * pause, because {@link Departures} may let that leave. Thread-safe.
+ * pause, because {@link LingerSchedule} may let that leave. Thread-safe.
  */
 final class StartedBatches {
     /** The pause is this part of the linger time, so it causes at most so many more wake-ups. */
     private static final int PAUSES_PER_LINGER = 4;
 
-    private final ProducerTurn turn;
+    private final ProducerExecutor turn;
     private final Duration linger;
     private final Queue<PartitionWriter> writers = new ConcurrentLinkedQueue<>();
     private final AtomicBoolean scheduled = new AtomicBoolean();
     private volatile long lastNanos;
 
-    StartedBatches(ProducerTurn turn, Duration linger) {
+    StartedBatches(ProducerExecutor turn, Duration linger) {
         this.turn = turn;
         this.linger = linger;
         this.lastNanos = turn.nowNanos();
@@ -31,7 +31,7 @@ final class StartedBatches {
         writers.add(writer);
         long nowNanos = turn.nowNanos();
         boolean afterPause =
-                Departures.isShort(linger)
+                LingerSchedule.isShort(linger)
                         && nowNanos - lastNanos >= linger.toNanos() / PAUSES_PER_LINGER;
         lastNanos = nowNanos;
         if (scheduled.compareAndSet(false, true)) {

@@ -8,13 +8,13 @@ import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.ProducerStats;
 import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Failure;
+import io.taffrail.client.connection.BlockingWaits;
+import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.connection.HealthLog;
+import io.taffrail.client.connection.KnownTopic;
 import io.taffrail.client.connection.OutageLog;
-import io.taffrail.client.connection.Outputs;
-import io.taffrail.client.connection.TopicInfo;
-import io.taffrail.client.connection.Waits;
+import io.taffrail.client.connection.OutputBarrier;
+import io.taffrail.client.connection.RpcFailure;
 import io.taffrail.model.Clock;
 import io.taffrail.model.batch.Partitioner;
 import java.time.Duration;
@@ -34,7 +34,7 @@ import java.util.function.Supplier;
  * Implementation of {@link Producer}. Checks records, chooses their partitions and puts them into
  * queues. A {@link PartitionWriter} for each partition sends them on the producer's own thread.
  */
-public final class StreamingProducer implements Producer, Outputs.Source {
+public final class StreamingProducer implements Producer, OutputBarrier.Source {
     private static final Duration LONGEST_TICK = Duration.ofMillis(250);
     private static final Duration SHORTEST_TICK = Duration.ofMillis(1);
     private static final int TICKS_PER_TIMEOUT = 8;
@@ -45,15 +45,15 @@ public final class StreamingProducer implements Producer, Outputs.Source {
     private static final Duration STOP_PATIENCE = Duration.ofSeconds(1);
 
     private final ProducerSettings settings;
-    private final Connection connection;
+    private final ClusterConnection connection;
     private final Clock clock;
     private final BufferBudget budget;
-    private final Outcomes outcomes;
-    private final TopicLookup topics;
+    private final ProducerAccounting outcomes;
+    private final TopicMetadataWait topics;
     private final TopicBacklog backlog;
     private final OutageLog outage;
     private final BatchBuilders builders;
-    private final ProducerTurn turn;
+    private final ProducerExecutor turn;
     private final StartedBatches started;
     private final Runnable onNews = this::lookForNewLeaders;
     private final WriterContext context;
@@ -76,12 +76,15 @@ public final class StreamingProducer implements Producer, Outputs.Source {
      * @param onClose run after the producer was closed
      */
     public StreamingProducer(
-            ProducerSettings settings, Connection connection, Clock clock, Runnable onClose) {
+            ProducerSettings settings,
+            ClusterConnection connection,
+            Clock clock,
+            Runnable onClose) {
         this(settings, connection, clock, onClose, true, Optional.empty());
     }
 
     /** Creates a producer that does not log failed records, because its owner sends them again. */
-    public static Producer quiet(ProducerSettings settings, Connection connection) {
+    public static Producer quiet(ProducerSettings settings, ClusterConnection connection) {
         return new StreamingProducer(
                 settings, connection, Clock.SYSTEM, () -> {}, false, Optional.empty());
     }
@@ -92,7 +95,7 @@ public final class StreamingProducer implements Producer, Outputs.Source {
      */
     StreamingProducer(
             ProducerSettings settings,
-            Connection connection,
+            ClusterConnection connection,
             Clock clock,
             Runnable onClose,
             boolean logsFailures,
@@ -105,12 +108,12 @@ public final class StreamingProducer implements Producer, Outputs.Source {
         this.budget = new BufferBudget(settings.maxBufferedBytes(), settings.maxBlock());
         // Dead letters and transactions have owners that wait for them.
         this.hasOutputs = logsFailures && transaction.isEmpty();
-        Outputs outputs = hasOutputs ? connection.outputs() : new Outputs();
-        this.outcomes = new Outcomes(budget, clock::nanoTime, logsFailures, outputs);
-        this.topics = new TopicLookup(settings, connection, clock);
+        OutputBarrier outputs = hasOutputs ? connection.outputs() : new OutputBarrier();
+        this.outcomes = new ProducerAccounting(budget, clock::nanoTime, logsFailures, outputs);
+        this.topics = new TopicMetadataWait(settings, connection, clock);
         this.outage = new OutageLog("some partitions of a producer", clock::nanoTime);
         this.builders = new BatchBuilders(settings, writers::size);
-        this.turn = new ProducerTurn(clock, this::onBug);
+        this.turn = new ProducerExecutor(clock, this::onBug);
         this.started = new StartedBatches(turn, settings.linger());
         this.tick = tickLength(settings);
         this.context =
@@ -119,8 +122,8 @@ public final class StreamingProducer implements Producer, Outputs.Source {
                         connection,
                         outcomes,
                         turn,
-                        new ProduceStreams(connection.channels(), turn, settings),
-                        new IdentitySource(connection, turn),
+                        new ProducerStreams(connection.channels(), turn, settings),
+                        new ProducerIdSource(connection, turn),
                         builders::giveBack,
                         this::onFenced);
         this.backlog = new TopicBacklog(context, this::sendAll);
@@ -174,12 +177,12 @@ public final class StreamingProducer implements Producer, Outputs.Source {
         turn.requireOtherThread("wait for another record");
         CompletableFuture<RecordMetadata> result = sending.get();
         hurrySoon();
-        return Waits.awaitStored(result);
+        return BlockingWaits.awaitStored(result);
     }
 
     private CompletableFuture<RecordMetadata> send(ProducerRecord record, boolean isBuffered) {
         long bytes = BufferBudget.sizeOf(record);
-        Optional<TopicInfo> topic;
+        Optional<KnownTopic> topic;
         try {
             topic = admit(record.topic(), bytes);
         } catch (TaffrailException e) {
@@ -201,7 +204,7 @@ public final class StreamingProducer implements Producer, Outputs.Source {
     private CompletableFuture<RecordMetadata> append(AtomicAppend append, boolean isBuffered) {
         String name = append.partition().topic();
         int count = append.records().size();
-        Optional<TopicInfo> topic;
+        Optional<KnownTopic> topic;
         try {
             topic = admit(name, append.bytes());
         } catch (TaffrailException e) {
@@ -220,7 +223,7 @@ public final class StreamingProducer implements Producer, Outputs.Source {
     }
 
     /** Reserves memory for a call. Returns its topic, or empty if it must wait in the backlog. */
-    private Optional<TopicInfo> admit(String name, long bytes) {
+    private Optional<KnownTopic> admit(String name, long bytes) {
         if (closed) {
             throw new IllegalStateException("the producer is closed");
         }
@@ -233,7 +236,7 @@ public final class StreamingProducer implements Producer, Outputs.Source {
                             + " flushes or closes the producer",
                     name);
         }
-        Optional<TopicInfo> topic =
+        Optional<KnownTopic> topic =
                 backlog.has(name) ? Optional.empty() : topics.find(name, transaction.isEmpty());
         if (!budget.hasRoom(bytes)) {
             hurrySoon();
@@ -256,10 +259,10 @@ public final class StreamingProducer implements Producer, Outputs.Source {
 
     /** Foresees the broker's refusal, for a caller that does not wait for its answer. */
     private void check(
-            TopicInfo topic, List<ProducerRecord> records, int bytes, boolean isBuffered) {
+            KnownTopic topic, List<ProducerRecord> records, int bytes, boolean isBuffered) {
         try {
             if (refusesAtCall(isBuffered)) {
-                Refusals.check(topic, records, bytes, settings.compression());
+                UnstorableRecordCheck.check(topic, records, bytes, settings.compression());
             }
         } catch (TaffrailException e) {
             budget.giveBack(bytes);
@@ -269,7 +272,7 @@ public final class StreamingProducer implements Producer, Outputs.Source {
 
     private CompletableFuture<RecordMetadata> notAdmitted(
             String topic, int records, boolean isBuffered, TaffrailException why) {
-        return Refusals.isOfRecords(why)
+        return UnstorableRecordCheck.isOfRecords(why)
                 ? refuse(topic, records, 0, isBuffered, why)
                 : outcomes.refused(topic, records, 0, isBuffered, why);
     }
@@ -301,7 +304,7 @@ public final class StreamingProducer implements Producer, Outputs.Source {
             int records,
             int bytes,
             boolean isBuffered,
-            Function<TopicInfo, CompletableFuture<RecordMetadata>> enqueue) {
+            Function<KnownTopic, CompletableFuture<RecordMetadata>> enqueue) {
         CompletableFuture<RecordMetadata> result =
                 backlog.add(topic, records, bytes, isBuffered, enqueue);
         if (hasEnded()) {
@@ -311,7 +314,7 @@ public final class StreamingProducer implements Producer, Outputs.Source {
     }
 
     private CompletableFuture<RecordMetadata> enqueueAll(
-            AtomicAppend append, TopicInfo topic, OptionalLong deferredNanos, boolean isBuffered) {
+            AtomicAppend append, KnownTopic topic, OptionalLong deferredNanos, boolean isBuffered) {
         int count = append.records().size();
         int bytes = (int) append.bytes();
         int partition = append.partition().partition();
@@ -321,10 +324,10 @@ public final class StreamingProducer implements Producer, Outputs.Source {
                     count,
                     bytes,
                     isBuffered,
-                    Refusals.noSuchPartition(partition, topic));
+                    UnstorableRecordCheck.noSuchPartition(partition, topic));
         }
         PartitionWriter writer = writer(append.partition());
-        List<Delivery> deliveries = append.newDeliveries(turn, deferredNanos, isBuffered);
+        List<RecordFuture> deliveries = append.newDeliveries(turn, deferredNanos, isBuffered);
         try {
             check(topic, append.records(), bytes, isBuffered);
             writer.queue()
@@ -339,7 +342,7 @@ public final class StreamingProducer implements Producer, Outputs.Source {
 
     private CompletableFuture<RecordMetadata> enqueue(
             ProducerRecord record,
-            TopicInfo topic,
+            KnownTopic topic,
             int bytes,
             OptionalLong deferredNanos,
             boolean isBuffered) {
@@ -350,11 +353,11 @@ public final class StreamingProducer implements Producer, Outputs.Source {
                     1,
                     bytes,
                     isBuffered,
-                    Refusals.noSuchPartition(partition, topic));
+                    UnstorableRecordCheck.noSuchPartition(partition, topic));
         }
         PartitionWriter writer = writersOf(record.topic()).of(partition);
-        Delivery delivery =
-                new Delivery(
+        RecordFuture delivery =
+                new RecordFuture(
                                 record.timestampMs().orElseGet(clock::wallMs),
                                 bytes,
                                 turn,
@@ -463,16 +466,16 @@ public final class StreamingProducer implements Producer, Outputs.Source {
     @Override
     public void flush() {
         turn.requireOtherThread("flush");
-        Outcomes.Period begun = outcomes.unreported();
-        Waits.await(flushed());
+        ProducerAccounting.Period begun = outcomes.unreported();
+        BlockingWaits.await(flushed());
         outcomes.report(begun);
     }
 
     @Override
     public void flush(Duration timeout) {
         turn.requireOtherThread("flush");
-        Outcomes.Period begun = outcomes.unreported();
-        if (!Waits.awaitDone(flushed(), timeout) && !budget.isUnused()) {
+        ProducerAccounting.Period begun = outcomes.unreported();
+        if (!BlockingWaits.awaitDone(flushed(), timeout) && !budget.isUnused()) {
             throw new TaffrailException(
                     "the flush ended before all records were acknowledged; the producer keeps trying"
                             + lastFailure().map(last -> ": " + last.getMessage()).orElse(""),
@@ -586,7 +589,7 @@ public final class StreamingProducer implements Producer, Outputs.Source {
         if (stopping) {
             return;
         }
-        if (Waits.nanos(timeout) > 0) {
+        if (BlockingWaits.nanos(timeout) > 0) {
             requireMayWaitForClose();
         }
         closed = true;
@@ -597,8 +600,8 @@ public final class StreamingProducer implements Producer, Outputs.Source {
             return;
         }
         CompletableFuture<Optional<FailedRecords>> flushed = flushed();
-        Waits.awaitDone(flushed, timeout);
-        Waits.awaitDone(stop(), STOP_PATIENCE);
+        BlockingWaits.awaitDone(flushed, timeout);
+        BlockingWaits.awaitDone(stop(), STOP_PATIENCE);
         if (!flushed.isDone()) {
             requireNone(hadRecords);
         }
@@ -652,7 +655,7 @@ public final class StreamingProducer implements Producer, Outputs.Source {
         backlog.failAll(why);
     }
 
-    private void onFenced(Failure failure) {
+    private void onFenced(RpcFailure failure) {
         fatal = failure.toException("this producer can send no more records");
         failAll(fatal);
     }

@@ -3,7 +3,7 @@ package io.taffrail.client.produce;
 
 import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.TopicInfo;
+import io.taffrail.client.connection.KnownTopic;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.HashSet;
@@ -30,8 +30,8 @@ final class TopicBacklog {
             int records,
             boolean isBuffered,
             long sinceNanos,
-            Function<TopicInfo, CompletableFuture<RecordMetadata>> enqueue,
-            Delivery result,
+            Function<KnownTopic, CompletableFuture<RecordMetadata>> enqueue,
+            RecordFuture result,
             CompletableFuture<Optional<FailedRecords>> done) {
         void complete(RecordMetadata stored, Throwable failure) {
             if (failure instanceof TaffrailException why) {
@@ -71,12 +71,12 @@ final class TopicBacklog {
             int records,
             int bytes,
             boolean isBuffered,
-            Function<TopicInfo, CompletableFuture<RecordMetadata>> enqueue) {
-        Optional<TopicInfo> known;
+            Function<KnownTopic, CompletableFuture<RecordMetadata>> enqueue) {
+        Optional<KnownTopic> known;
         synchronized (this) {
             known = context.connection().metadata().known(topic);
             if (known.isEmpty() || has(topic)) {
-                Delivery result = new Delivery(0, bytes, context.turn());
+                RecordFuture result = new RecordFuture(0, bytes, context.turn());
                 if (topics.putIfAbsent(topic, new ArrayDeque<>(0)) == null) {
                     context.turn().execute(() -> lookUp(topic));
                 }
@@ -98,15 +98,15 @@ final class TopicBacklog {
 
     private void lookUp(String topic) {
         if (asked.add(topic)) {
-            ProducerTurn turn = context.turn();
-            CompletableFuture<TopicInfo> found = context.connection().metadata().topic(topic);
+            ProducerExecutor turn = context.turn();
+            CompletableFuture<KnownTopic> found = context.connection().metadata().topic(topic);
             var _ =
                     found.whenComplete(
                             (info, failure) -> turn.execute(() -> onAnswer(topic, info, failure)));
         }
     }
 
-    private void onAnswer(String topic, TopicInfo info, Throwable failure) {
+    private void onAnswer(String topic, KnownTopic info, Throwable failure) {
         asked.remove(topic);
         if (info != null) {
             finish(topic, call -> true, call -> call.enqueue().apply(info));

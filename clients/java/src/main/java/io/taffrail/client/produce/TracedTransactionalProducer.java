@@ -7,7 +7,7 @@ import io.opentelemetry.api.trace.Span;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.TransactionalProducer;
-import io.taffrail.client.connection.Waits;
+import io.taffrail.client.connection.BlockingWaits;
 import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import java.util.ArrayList;
@@ -63,7 +63,7 @@ public final class TracedTransactionalProducer implements TransactionalProducer 
 
     @Override
     public void commit() {
-        Waits.await(commitAsync());
+        BlockingWaits.await(commitAsync());
     }
 
     @Override

@@ -6,7 +6,7 @@ import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.model.Clock;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -21,7 +21,8 @@ public final class TransactionStreams {
     private volatile ProducerIdentity transaction = ProducerIdentity.NONE;
     private CompletableFuture<?> refused; // a record that entered no batch; null if there is none
 
-    public TransactionStreams(ProducerSettings settings, Connection connection, long writerId) {
+    public TransactionStreams(
+            ProducerSettings settings, ClusterConnection connection, long writerId) {
         this.writerId = writerId;
         this.producer =
                 new StreamingProducer(

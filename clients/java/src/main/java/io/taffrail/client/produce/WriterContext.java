@@ -2,8 +2,8 @@
 package io.taffrail.client.produce;
 
 import io.taffrail.client.ProducerSettings;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Failure;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.RpcFailure;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import java.util.function.Consumer;
 
@@ -16,10 +16,10 @@ import java.util.function.Consumer;
  */
 record WriterContext(
         ProducerSettings settings,
-        Connection connection,
-        Outcomes outcomes,
-        ProducerTurn turn,
-        ProduceStreams streams,
-        IdentitySource identities,
+        ClusterConnection connection,
+        ProducerAccounting outcomes,
+        ProducerExecutor turn,
+        ProducerStreams streams,
+        ProducerIdSource identities,
         Consumer<RecordBatchBuilder> spareBuilders,
-        Consumer<Failure> onFenced) {}
+        Consumer<RpcFailure> onFenced) {}

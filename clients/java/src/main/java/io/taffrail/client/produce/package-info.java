@@ -4,6 +4,6 @@
  * batch of their partition ({@link io.taffrail.client.produce.BatchQueue}). One thread of the
  * producer does the rest: it compresses, numbers, sends and resends batches, and completes the
  * futures. It uses a {@link io.taffrail.client.produce.PartitionWriter} for each partition and a
- * {@link io.taffrail.client.produce.ProduceStream} for each broker. Internal.
+ * {@link io.taffrail.client.produce.ProducerStream} for each broker. Internal.
  */
 package io.taffrail.client.produce;

@@ -6,8 +6,8 @@ import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.TransactionSettings;
 import io.taffrail.client.TransactionalProducer;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Waits;
+import io.taffrail.client.connection.BlockingWaits;
+import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.group.TransactionInput;
 import java.security.SecureRandom;
 import java.util.List;
@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 
 /** Transactional producer that opens a new writer after each abort. */
 public final class ReopeningProducer implements TransactionalProducer {
-    private final Connection connection;
+    private final ClusterConnection connection;
     private final String groupId;
     private final Optional<TransactionInput> input;
     private final TransactionSettings settings;
@@ -37,7 +37,7 @@ public final class ReopeningProducer implements TransactionalProducer {
      * @param input consumer whose records the transactions commit
      */
     public ReopeningProducer(
-            Connection connection,
+            ClusterConnection connection,
             String groupId,
             Optional<TransactionInput> input,
             TransactionSettings settings,
@@ -68,7 +68,7 @@ public final class ReopeningProducer implements TransactionalProducer {
 
     @Override
     public void commit() {
-        Waits.await(commitAsync());
+        BlockingWaits.await(commitAsync());
     }
 
     @Override

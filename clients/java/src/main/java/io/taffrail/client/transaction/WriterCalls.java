@@ -10,9 +10,9 @@ import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.Writer;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.UnaryCall;
-import io.taffrail.client.connection.Waits;
+import io.taffrail.client.connection.BlockingWaits;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.RetryingCall;
 import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import java.util.Map;
@@ -30,19 +30,19 @@ final class WriterCalls {
                     "PERMISSION_DENIED",
                     "UNAUTHENTICATED");
 
-    private final Connection connection;
+    private final ClusterConnection connection;
     private final Writer writer;
 
-    private WriterCalls(Connection connection, Writer writer) {
+    private WriterCalls(ClusterConnection connection, Writer writer) {
         this.connection = connection;
         this.writer = writer;
     }
 
     /** Opens a writer, and waits for it. A repetition leaves at most an unused one. */
-    static WriterCalls open(Connection connection, OpenWriterRequest request) {
+    static WriterCalls open(ClusterConnection connection, OpenWriterRequest request) {
         OpenWriterResponse opened =
-                Waits.await(
-                        UnaryCall.ask(
+                BlockingWaits.await(
+                        RetryingCall.ask(
                                 connection,
                                 TransactionServiceGrpc.getOpenWriterMethod(),
                                 request,
@@ -61,7 +61,7 @@ final class WriterCalls {
      */
     CompletableFuture<Void> commit(TransactRequest.Builder request, Metadata trace) {
         int number = request.getNumber();
-        return UnaryCall.store(
+        return RetryingCall.store(
                         trace,
                         connection,
                         TransactionServiceGrpc.getTransactMethod(),
@@ -104,7 +104,7 @@ final class WriterCalls {
     }
 
     private CompletableFuture<Integer> close(CloseWriterRequest.Builder request) {
-        return UnaryCall.ask(
+        return RetryingCall.ask(
                         connection,
                         TransactionServiceGrpc.getCloseWriterMethod(),
                         request.setWriter(writer).build(),

@@ -6,7 +6,7 @@ import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
-import io.taffrail.client.connection.Connection;
+import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.produce.TransactionStreams;
 import io.taffrail.model.Clock;
 import java.util.ArrayDeque;
@@ -23,7 +23,7 @@ final class WriterSession {
     private static final CompletableFuture<Void> DONE = CompletableFuture.completedFuture(null);
 
     private final WriterCalls writer;
-    private final Connection connection;
+    private final ClusterConnection connection;
     private final ProducerSettings sending;
     private final SmallTransaction small = new SmallTransaction();
     private final Deque<CompletableFuture<Void>> inProgress = new ArrayDeque<>();
@@ -33,7 +33,7 @@ final class WriterSession {
     private boolean isLarge;
     private int number;
 
-    WriterSession(WriterCalls writer, Connection connection, ProducerSettings sending) {
+    WriterSession(WriterCalls writer, ClusterConnection connection, ProducerSettings sending) {
         this.writer = writer;
         this.connection = connection;
         this.sending = sending;

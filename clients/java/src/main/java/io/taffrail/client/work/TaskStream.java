@@ -6,12 +6,12 @@ import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.api.v1.WorkRequest;
 import io.taffrail.api.v1.WorkResponse;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Failure;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.ConnectionPurpose;
 import io.taffrail.client.connection.OutageLog;
 import io.taffrail.client.connection.RetryDelays;
+import io.taffrail.client.connection.RpcFailure;
 import io.taffrail.client.connection.StreamCall;
-import io.taffrail.client.connection.Traffic;
 import io.taffrail.model.HostPort;
 import java.time.Duration;
 import java.util.List;
@@ -53,7 +53,7 @@ final class TaskStream {
         void onFailure(TaffrailException why);
     }
 
-    private final Connection connection;
+    private final ClusterConnection connection;
     private final WorkRequest.Builder request;
     private final Listener listener;
     private final RetryDelays backoff = new RetryDelays();
@@ -69,7 +69,7 @@ final class TaskStream {
     private Optional<TaffrailException> failure = Optional.empty(); // until a broker answers
     private boolean closed;
 
-    TaskStream(Connection connection, String queue, int maxTasks, Listener listener) {
+    TaskStream(ClusterConnection connection, String queue, int maxTasks, Listener listener) {
         this.connection = connection;
         this.request =
                 WorkRequest.newBuilder()
@@ -97,7 +97,7 @@ final class TaskStream {
                 StreamCall.begin(
                         connection.channels(),
                         at,
-                        Traffic.FETCH,
+                        ConnectionPurpose.FETCH,
                         QueueServiceGrpc.getWorkMethod(),
                         new Metadata(),
                         response -> onResponse(stream, response),
@@ -140,7 +140,7 @@ final class TaskStream {
         connection.metadata().watch(List.of(request.getQueue()));
     }
 
-    private synchronized void onEnd(int stream, Failure why) {
+    private synchronized void onEnd(int stream, RpcFailure why) {
         if (stream != streams || call == null) {
             return;
         }
@@ -181,7 +181,7 @@ final class TaskStream {
         outage.follow(failure, connection.channels().outageLog());
         if (call != null && ++silentTicks >= SILENT_TICKS) {
             call.cancel("the broker stopped responding");
-            onEnd(streams, Failure.local("the broker stopped responding", address));
+            onEnd(streams, RpcFailure.local("the broker stopped responding", address));
         }
     }
 

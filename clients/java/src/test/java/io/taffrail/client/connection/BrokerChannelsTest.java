@@ -40,13 +40,14 @@ class BrokerChannelsTest {
                         new BrokerChannels(
                                 ClientSettings.of(other.toString()), Clock.SYSTEM, timer)) {
             var answer =
-                    AdminServiceGrpc.newFutureStub(channels.channel(leader, Traffic.PRODUCE))
+                    AdminServiceGrpc.newFutureStub(
+                                    channels.channel(leader, ConnectionPurpose.PRODUCE))
                             .listTopics(ListTopicsRequest.getDefaultInstance());
             old.holdOneAndLeave();
             timer.schedule(() -> {}, BrokerChannels.PATIENCE.toNanos(), TimeUnit.NANOSECONDS).get();
             assertThat(answer).isNotDone();
 
-            channels.channel(other, Traffic.CONTROL).getState(true);
+            channels.channel(other, ConnectionPurpose.CONTROL).getState(true);
 
             assertThat(answer)
                     .failsWithin(30, TimeUnit.SECONDS)
@@ -65,7 +66,8 @@ class BrokerChannelsTest {
                         new BrokerChannels(
                                 ClientSettings.of(address.toString()), Clock.SYSTEM, timer)) {
             var answer =
-                    AdminServiceGrpc.newFutureStub(channels.channel(address, Traffic.CONTROL))
+                    AdminServiceGrpc.newFutureStub(
+                                    channels.channel(address, ConnectionPurpose.CONTROL))
                             .listTopics(ListTopicsRequest.getDefaultInstance());
             old.holdOneAndLeave();
             Server server = NettyServerBuilder.forAddress(old.socketAddress()).build().start();

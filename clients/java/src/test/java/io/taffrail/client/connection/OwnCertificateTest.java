@@ -36,7 +36,7 @@ l+Wj2Dkdv7kV/Qo=
         Status explained =
                 new OwnCertificate("old.pem", List.of(parsed))
                         .explain(status, Instant.parse(day + "T00:00:00Z"));
-        return Failure.of(explained, null, HostPort.parseGiven("broker:1")).message();
+        return RpcFailure.of(explained, null, HostPort.parseGiven("broker:1")).message();
     }
 
     @Test

@@ -35,7 +35,7 @@ class SchedulesTest {
     private static final class Model {
         final List<ConsumerRecord> unfinished = new ArrayList<>();
         final Map<ConsumerRecord, Long> begun = new HashMap<>(); // with the time of the retry
-        final List<KeyOrder.Entry> running = new ArrayList<>();
+        final List<KeyOrderedWindow.Entry> running = new ArrayList<>();
 
         List<ConsumerRecord> of(PartitionRef partition) {
             return unfinished.stream()
@@ -87,20 +87,22 @@ class SchedulesTest {
                         model.unfinished.stream()
                                 .filter(each -> model.mayBegin(each, concurrency, now))
                                 .toList();
-                KeyOrder.Entry next = schedule.next(now);
+                KeyOrderedWindow.Entry next = schedule.next(now);
                 assertThat(next == null).isEqualTo(allowed.isEmpty());
                 if (next != null) {
                     assertThat(allowed).containsAll(next.records());
                     model.running.add(next);
-                    model.begun.put(next.records().get(0), Schedule.NEVER);
+                    model.begun.put(next.records().get(0), HandlerSchedule.NEVER);
                 }
             } else {
-                KeyOrder.Entry ended = model.running.remove(random.nextInt(model.running.size()));
+                KeyOrderedWindow.Entry ended =
+                        model.running.remove(random.nextInt(model.running.size()));
                 if (action == 3) {
                     schedule.finish(ended);
                     model.unfinished.removeAll(ended.records());
                 } else {
-                    schedule.repeat(ended, new Outcome.Again(Duration.ofNanos(9), 1, false), now);
+                    schedule.repeat(
+                            ended, new HandlerOutcome.Again(Duration.ofNanos(9), 1, false), now);
                     model.begun.put(ended.records().get(0), now + 9);
                 }
             }
@@ -119,10 +121,10 @@ class SchedulesTest {
     void finishedRecordsBehindAnUnfinishedOneAreCountedOnceTheirPartitionEnds() {
         RecordSchedule schedule = new RecordSchedule(2);
         schedule.add(records(P0, 4), 0);
-        KeyOrder.Entry oldest = schedule.next(0);
+        KeyOrderedWindow.Entry oldest = schedule.next(0);
         schedule.finish(schedule.next(0));
-        KeyOrder.Entry last = schedule.next(0);
-        schedule.repeat(oldest, new Outcome.Again(Duration.ofNanos(9), 1, false), 0);
+        KeyOrderedWindow.Entry last = schedule.next(0);
+        schedule.repeat(oldest, new HandlerOutcome.Again(Duration.ofNanos(9), 1, false), 0);
         schedule.drop(P0);
         assertThat(schedule.takeProgress()).isEmpty();
         assertThat(schedule.takeRepeats()).isEmpty();
@@ -138,7 +140,7 @@ class SchedulesTest {
     void anUnfinishedRecordLimitsHowManyPassIt() {
         RecordSchedule schedule = new RecordSchedule(2);
         schedule.add(records(P0, 10_100), 0);
-        KeyOrder.Entry oldest = schedule.next(0);
+        KeyOrderedWindow.Entry oldest = schedule.next(0);
         for (var next = schedule.next(0); next != null; next = schedule.next(0)) {
             schedule.finish(next);
         }
@@ -158,7 +160,7 @@ class SchedulesTest {
         var first = schedule.next(0);
         assertThat(first.records()).hasToString("[t-0@0, t-1@0, t-0@1, t-1@1]");
 
-        schedule.repeat(first, new Outcome.Again(Duration.ofNanos(5), 1, false), 0);
+        schedule.repeat(first, new HandlerOutcome.Again(Duration.ofNanos(5), 1, false), 0);
         schedule.drop(P0);
         assertThat(schedule.next(4)).isNull();
         schedule.finish(schedule.next(5));

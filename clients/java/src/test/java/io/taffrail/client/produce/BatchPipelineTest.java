@@ -8,7 +8,7 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.connection.Outputs;
+import io.taffrail.client.connection.OutputBarrier;
 import io.taffrail.model.Clock;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.RecordBatchBuilder;
@@ -35,7 +35,8 @@ class BatchPipelineTest {
                 new WriterContext(
                         settings,
                         null,
-                        new Outcomes(budget, System::nanoTime, false, new Outputs()),
+                        new ProducerAccounting(
+                                budget, System::nanoTime, false, new OutputBarrier()),
                         null,
                         null,
                         null,
@@ -44,7 +45,7 @@ class BatchPipelineTest {
                         },
                         fenced -> {});
         BatchPipeline pipeline = new BatchPipeline(PARTITION, queue, null, context);
-        Delivery sent = new Delivery(0, 0, null);
+        RecordFuture sent = new RecordFuture(0, 0, null);
         assertThat(queue.append(ProducerRecord.of("t", "v"), sent, Clock.SYSTEM))
                 .isEqualTo(BatchQueue.Appended.BATCH_FULL);
 

@@ -27,7 +27,7 @@ class BatchQueueTest {
         int expired = 0;
 
         for (int sent = 0; sent < 1_250; sent++) { // ten a second
-            queue.append(ProducerRecord.of("t", "v"), new Delivery(0, 0, null), clock);
+            queue.append(ProducerRecord.of("t", "v"), new RecordFuture(0, 0, null), clock);
             for (ProducerBatch batch :
                     queue.takeExpired(
                             clock.nanoTime(),
@@ -52,7 +52,7 @@ class BatchQueueTest {
         long second = TimeUnit.SECONDS.toNanos(1);
         for (int age : new int[] {110, 110, 50}) {
             OptionalLong since = OptionalLong.of(clock.nanoTime() - age * second);
-            queue.append(ProducerRecord.of("t", "v"), new Delivery(0, 0, null, since), clock);
+            queue.append(ProducerRecord.of("t", "v"), new RecordFuture(0, 0, null, since), clock);
         }
 
         assertThat(queue.takeExpired(clock.nanoTime() + 9 * second, 120 * second, second))

@@ -8,8 +8,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.taffrail.controller.ControllerSettings;
 import io.taffrail.controller.TestHome;
 import io.taffrail.controller.TestSettings;
-import io.taffrail.controller.membership.Formation;
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.membership.QuorumFormation;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.model.cluster.DirectoryId;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -53,8 +53,8 @@ class FollowerTest {
     private static final int ROUNDS = 50;
 
     private static final UUID CLUSTER = new UUID(7, 7);
-    private static final PeerName LEADER = new PeerName(2, new DirectoryId(new UUID(2, 2)));
-    private static final PeerName FOLLOWER = new PeerName(1, TestSettings.DIRECTORY);
+    private static final RaftPeerName LEADER = new RaftPeerName(2, new DirectoryId(new UUID(2, 2)));
+    private static final RaftPeerName FOLLOWER = new RaftPeerName(1, TestSettings.DIRECTORY);
 
     @TempDir private Path folder;
     private final TestHome home = new TestHome();
@@ -181,9 +181,9 @@ class FollowerTest {
         return reply(answers).getResult();
     }
 
-    private static LogEntryProto members(long index, PeerName... names) {
+    private static LogEntryProto members(long index, RaftPeerName... names) {
         var members = RaftConfigurationProto.newBuilder();
-        for (PeerName name : names) {
+        for (RaftPeerName name : names) {
             members.addPeers(
                     RaftPeerProto.newBuilder()
                             .setId(id(name))
@@ -196,7 +196,7 @@ class FollowerTest {
     /** Returns a member that knows no others yet and accepts every leader. */
     private RaftMember follower() throws Exception {
         ControllerSettings settings = TestSettings.alone(folder);
-        Formation formation = Formation.toJoin(CLUSTER, FOLLOWER);
+        QuorumFormation formation = QuorumFormation.toJoin(CLUSTER, FOLLOWER);
         RaftDirectory directory = new RaftDirectory(settings.raftDirectory(), FOLLOWER);
         directory.open();
         directory.store(formation);
@@ -259,7 +259,7 @@ class FollowerTest {
         return request;
     }
 
-    private static ByteString id(PeerName name) {
+    private static ByteString id(RaftPeerName name) {
         return ByteString.copyFromUtf8(name.toString());
     }
 }

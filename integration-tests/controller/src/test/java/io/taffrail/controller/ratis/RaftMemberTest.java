@@ -9,14 +9,14 @@ import io.taffrail.controller.ControllerSettings;
 import io.taffrail.controller.ControllerStartException;
 import io.taffrail.controller.TestHome;
 import io.taffrail.controller.TestSettings;
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.CommandReply;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.decide.Reply;
-import io.taffrail.controller.membership.Formation;
-import io.taffrail.controller.membership.GroupPeer;
-import io.taffrail.controller.quorum.Applied;
-import io.taffrail.controller.quorum.PeerName;
-import io.taffrail.controller.quorum.TooLargeException;
+import io.taffrail.controller.decide.MetadataCommand;
+import io.taffrail.controller.membership.QuorumFormation;
+import io.taffrail.controller.membership.QuorumVoter;
+import io.taffrail.controller.quorum.AppliedCommand;
+import io.taffrail.controller.quorum.CommandTooLargeException;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.FeatureLevel;
@@ -54,15 +54,15 @@ class RaftMemberTest {
 
     private RaftMember startMember(ControllerSettings settings, RecordedEvents events)
             throws ControllerStartException {
-        PeerName self = new PeerName(settings.nodeId(), settings.directoryId());
+        RaftPeerName self = new RaftPeerName(settings.nodeId(), settings.directoryId());
         RaftDirectory directory = new RaftDirectory(settings.raftDirectory(), self);
-        Optional<Formation> found = directory.open();
-        Formation formation =
+        Optional<QuorumFormation> found = directory.open();
+        QuorumFormation formation =
                 found.orElseGet(() ->
-                        Formation.of(
+                        QuorumFormation.of(
                                 self,
                                 List.of(
-                                        new GroupPeer(
+                                        new QuorumVoter(
                                                 self,
                                                 settings.self().raftAddress(),
                                                 settings.self().apiAddress())),
@@ -90,8 +90,8 @@ class RaftMemberTest {
         return start(TestSettings.alone(folder));
     }
 
-    private static Applied allocate(RaftMember member) throws Exception {
-        return member.submit(new Command.AllocateProducerIds(10), 5)
+    private static AppliedCommand allocate(RaftMember member) throws Exception {
+        return member.submit(new MetadataCommand.AllocateProducerIds(10), 5)
                 .get(DEADLINE_SECONDS, TimeUnit.SECONDS);
     }
 
@@ -118,7 +118,7 @@ class RaftMemberTest {
     void aControllerWithANewDirectoryEndsInsteadOfMigrating() throws Exception {
         home.reached(FeatureLevel.SERVED);
         try (RaftMember member = start()) {
-            assertThat(member.submit(new Command.Migrate(), 5)).isCompletedExceptionally();
+            assertThat(member.submit(new MetadataCommand.Migrate(), 5)).isCompletedExceptionally();
             assertThat(events.death.getNow(""))
                     .contains("is new, and cannot migrate the older cluster");
             assertThat(home.format()).isEqualTo(FeatureLevel.SERVED);
@@ -129,7 +129,7 @@ class RaftMemberTest {
     void aLeaderBesideOlderNodesEndsAndKeepsItsWayBack() throws Exception {
         home.findOlderNodes("node 2 is older");
         try (RaftMember member = start()) {
-            assertThat(member.submit(new Command.Migrate(), 5)).isCompletedExceptionally();
+            assertThat(member.submit(new MetadataCommand.Migrate(), 5)).isCompletedExceptionally();
             assertThat(events.death.getNow("")).isEqualTo("node 2 is older");
             assertThat(home.format()).isEqualTo(FeatureLevel.MIN);
         }
@@ -140,14 +140,15 @@ class RaftMemberTest {
         String clusterId;
         try (RaftMember member = start()) {
             clusterId = member.clusterId();
-            assertThat(allocate(member).decision().reply()).isEqualTo(new Reply.ProducerIds(1, 10));
+            assertThat(allocate(member).decision().reply())
+                    .isEqualTo(new CommandReply.ProducerIds(1, 10));
             assertThat(member.leaderNodeId()).hasValue(1);
             assertThat(member.members()).hasSize(1);
         }
         try (RaftMember member = start()) {
             assertThat(member.clusterId()).isEqualTo(clusterId);
             assertThat(allocate(member).decision().reply())
-                    .isEqualTo(new Reply.ProducerIds(11, 10));
+                    .isEqualTo(new CommandReply.ProducerIds(11, 10));
         }
         assertThat(events.death).isNotDone();
     }
@@ -156,16 +157,18 @@ class RaftMemberTest {
     void refusesASecondAddressOfANewcomer() throws Exception {
         try (RaftMember member = start();
                 ServerSocket silent = new ServerSocket(0, 1, InetAddress.getLoopbackAddress())) {
-            GroupPeer self = member.changes().peers().get(0);
-            PeerName name = new PeerName(2, self.name().directoryId());
+            QuorumVoter self = member.changes().peers().get(0);
+            RaftPeerName name = new RaftPeerName(2, self.name().directoryId());
             HostPort first = new HostPort("127.0.0.1", silent.getLocalPort());
             HostPort second = new HostPort("localhost", silent.getLocalPort());
-            List<PeerName> from = List.of(self.name());
-            var _ = member.changes().change(from, List.of(self, new GroupPeer(name, first, first)));
+            List<RaftPeerName> from = List.of(self.name());
+            var _ =
+                    member.changes()
+                            .change(from, List.of(self, new QuorumVoter(name, first, first)));
 
             var again =
                     member.changes()
-                            .change(from, List.of(self, new GroupPeer(name, second, first)));
+                            .change(from, List.of(self, new QuorumVoter(name, second, first)));
 
             assertThatThrownBy(again::join).hasMessageContaining("the Raft address " + first);
         }
@@ -193,7 +196,7 @@ class RaftMemberTest {
         try (RaftMember member = start(settings)) {
             assertThat(member.state().ledger()).isEqualTo(before.ledger());
             assertThat(allocate(member).decision().reply())
-                    .isEqualTo(new Reply.ProducerIds(before.ledger().nextProducerId(), 10));
+                    .isEqualTo(new CommandReply.ProducerIds(before.ledger().nextProducerId(), 10));
         }
         snapshots().forEach(RaftMemberTest::delete);
         assertThat(refusal(settings)).contains("a snapshot is missing");
@@ -287,11 +290,12 @@ class RaftMemberTest {
             ByteBuffer poison = ByteBuffer.wrap("poison".getBytes(StandardCharsets.UTF_8));
             assertThatThrownBy(() -> member.submit(poison).get(DEADLINE_SECONDS, TimeUnit.SECONDS))
                     .hasRootCauseInstanceOf(IllegalStateException.class);
-            assertThat(allocate(member).decision().reply()).isEqualTo(new Reply.ProducerIds(1, 10));
+            assertThat(allocate(member).decision().reply())
+                    .isEqualTo(new CommandReply.ProducerIds(1, 10));
         }
         try (RaftMember member = start()) {
             assertThat(allocate(member).decision().reply())
-                    .isEqualTo(new Reply.ProducerIds(11, 10));
+                    .isEqualTo(new CommandReply.ProducerIds(11, 10));
         }
     }
 
@@ -307,7 +311,7 @@ class RaftMemberTest {
                                     + " controller's log");
             ByteBuffer larger = ByteBuffer.allocate(RaftSettings.MAX_COMMAND_BYTES + 1);
             assertThatThrownBy(() -> member.submit(larger).get(DEADLINE_SECONDS, TimeUnit.SECONDS))
-                    .hasRootCauseInstanceOf(TooLargeException.class)
+                    .hasRootCauseInstanceOf(CommandTooLargeException.class)
                     .hasMessageContaining(larger.remaining() + " bytes")
                     .hasMessageContaining("at most " + largest.capacity());
             assertThat(allocate(member).decision().refusal()).isEmpty();
@@ -319,7 +323,7 @@ class RaftMemberTest {
     void aDeadMemberSaysSo() throws Exception {
         try (RaftMember member = start()) {
             events.failing = true;
-            var _ = member.submit(new Command.AllocateProducerIds(1), 1);
+            var _ = member.submit(new MetadataCommand.AllocateProducerIds(1), 1);
             await(
                     () -> {
                         member.checkAlive();
@@ -378,18 +382,18 @@ class RaftMemberTest {
     @Test
     void aCandidateWhomNobodyAnswersGoesOn() throws Exception {
         ControllerSettings settings = TestSettings.alone(folder);
-        PeerName self = new PeerName(settings.nodeId(), settings.directoryId());
-        PeerName other = new PeerName(2, new DirectoryId(new UUID(2, 2)));
+        RaftPeerName self = new RaftPeerName(settings.nodeId(), settings.directoryId());
+        RaftPeerName other = new RaftPeerName(2, new DirectoryId(new UUID(2, 2)));
         HostPort any = new HostPort("127.0.0.1", 0);
         try (ServerSocket silent = new ServerSocket(0, 50, InetAddress.getLoopbackAddress())) {
             HostPort address = any.withPort(silent.getLocalPort());
             RaftDirectory directory = new RaftDirectory(settings.raftDirectory(), self);
             directory.store(
-                    Formation.of(
+                    QuorumFormation.of(
                             self,
                             List.of(
-                                    new GroupPeer(self, any, any),
-                                    new GroupPeer(other, address, address)),
+                                    new QuorumVoter(self, any, any),
+                                    new QuorumVoter(other, address, address)),
                             FeatureLevel.MIN));
             try (RaftMember member = startMember(settings, events)) {
                 for (int looks = 0; looks < 50; ) { // over several elections

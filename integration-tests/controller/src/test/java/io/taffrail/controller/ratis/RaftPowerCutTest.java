@@ -7,12 +7,12 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.taffrail.controller.ControllerSettings;
 import io.taffrail.controller.TestHome;
 import io.taffrail.controller.TestSettings;
-import io.taffrail.controller.decide.Command;
-import io.taffrail.controller.decide.Reply;
-import io.taffrail.controller.membership.Formation;
-import io.taffrail.controller.membership.GroupPeer;
-import io.taffrail.controller.quorum.Applied;
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.decide.CommandReply;
+import io.taffrail.controller.decide.MetadataCommand;
+import io.taffrail.controller.membership.QuorumFormation;
+import io.taffrail.controller.membership.QuorumVoter;
+import io.taffrail.controller.quorum.AppliedCommand;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.FeatureLevel;
@@ -45,9 +45,9 @@ class RaftPowerCutTest {
     private static final long TERM = 5;
     private static final HostPort NOWHERE = new HostPort("127.0.0.1", 1);
     private static final HostPort ANY = new HostPort("127.0.0.1", 0);
-    private static final PeerName SELF = new PeerName(1, TestSettings.DIRECTORY);
-    private static final PeerName SECOND = new PeerName(2, new DirectoryId(new UUID(2, 2)));
-    private static final PeerName THIRD = new PeerName(3, new DirectoryId(new UUID(3, 3)));
+    private static final RaftPeerName SELF = new RaftPeerName(1, TestSettings.DIRECTORY);
+    private static final RaftPeerName SECOND = new RaftPeerName(2, new DirectoryId(new UUID(2, 2)));
+    private static final RaftPeerName THIRD = new RaftPeerName(3, new DirectoryId(new UUID(3, 3)));
 
     @TempDir private Path folder;
 
@@ -60,16 +60,17 @@ class RaftPowerCutTest {
         disk = new ForgetfulFolders(settings.raftDirectory(), folder.resolve("kept"));
     }
 
-    private RaftMember start(PeerName... others) throws Exception {
+    private RaftMember start(RaftPeerName... others) throws Exception {
         RaftDirectory directory = new RaftDirectory(settings.raftDirectory(), SELF);
-        Optional<Formation> found = directory.open();
+        Optional<QuorumFormation> found = directory.open();
         if (found.isEmpty()) {
-            List<GroupPeer> peers =
+            List<QuorumVoter> peers =
                     Stream.concat(Stream.of(SELF), Stream.of(others))
                             .map(name ->
-                                    new GroupPeer(name, name.equals(SELF) ? ANY : NOWHERE, NOWHERE))
+                                    new QuorumVoter(
+                                            name, name.equals(SELF) ? ANY : NOWHERE, NOWHERE))
                             .toList();
-            directory.store(Formation.of(SELF, peers, FeatureLevel.MIN));
+            directory.store(QuorumFormation.of(SELF, peers, FeatureLevel.MIN));
             found = directory.open();
         }
         RecordedEvents events = new RecordedEvents();
@@ -84,8 +85,8 @@ class RaftPowerCutTest {
         return member;
     }
 
-    private static Applied allocate(RaftMember member) throws Exception {
-        return member.submit(new Command.AllocateProducerIds(10), 5)
+    private static AppliedCommand allocate(RaftMember member) throws Exception {
+        return member.submit(new MetadataCommand.AllocateProducerIds(10), 5)
                 .get(DEADLINE_SECONDS, TimeUnit.SECONDS);
     }
 
@@ -98,7 +99,7 @@ class RaftPowerCutTest {
         disk.cutPower();
         try (RaftMember member = start()) {
             assertThat(allocate(member).decision().reply())
-                    .isEqualTo(new Reply.ProducerIds(11, 10));
+                    .isEqualTo(new CommandReply.ProducerIds(11, 10));
         }
     }
 
@@ -108,7 +109,7 @@ class RaftPowerCutTest {
     }
 
     private void writeSegmentsAndStartAgain() throws Exception {
-        Reply last;
+        CommandReply last;
         try (RaftMember member = start()) {
             for (int i = 0; i < 20; i++) { // more than two segments
                 assertThatThrownBy(() ->
@@ -121,9 +122,9 @@ class RaftPowerCutTest {
         }
         disk.cutPower();
         try (RaftMember member = start()) {
-            assertThat(last).isEqualTo(new Reply.ProducerIds(1, 10));
+            assertThat(last).isEqualTo(new CommandReply.ProducerIds(1, 10));
             assertThat(allocate(member).decision().reply())
-                    .isEqualTo(new Reply.ProducerIds(11, 10));
+                    .isEqualTo(new CommandReply.ProducerIds(11, 10));
         }
     }
 
@@ -141,7 +142,7 @@ class RaftPowerCutTest {
         }
     }
 
-    private static boolean votesFor(PeerName candidate, RaftMember member) throws Exception {
+    private static boolean votesFor(RaftPeerName candidate, RaftMember member) throws Exception {
         ManagedChannel channel =
                 NettyChannelBuilder.forTarget(member.members().get(0).raftAddress())
                         .usePlaintext()
@@ -173,7 +174,7 @@ class RaftPowerCutTest {
         return RaftGroupId.valueOf(UUID.fromString(member.clusterId())).toByteString();
     }
 
-    private static ByteString id(PeerName name) {
+    private static ByteString id(RaftPeerName name) {
         return ByteString.copyFromUtf8(name.toString());
     }
 
@@ -196,7 +197,7 @@ class RaftPowerCutTest {
         }
         try (RaftMember member = start()) {
             assertThat(allocate(member).decision().reply())
-                    .isEqualTo(new Reply.ProducerIds(21, 10));
+                    .isEqualTo(new CommandReply.ProducerIds(21, 10));
         }
         assertThat(closed).allMatch(Files::exists);
     }

@@ -11,9 +11,9 @@ import io.taffrail.api.internal.v1.IntroduceRequest;
 import io.taffrail.api.internal.v1.IntroduceResponse;
 import io.taffrail.api.internal.v1.QuorumServiceGrpc;
 import io.taffrail.controller.TestSettings;
-import io.taffrail.controller.decide.Command.NodeSoftware;
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.decide.MetadataCommand.NodeSoftware;
 import io.taffrail.controller.quorum.QuorumMember;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.testsupport.FreePorts;
@@ -38,8 +38,8 @@ class SoftwareSurveyTest {
         servers.forEach(Server::shutdownNow);
     }
 
-    private static PeerName name(int nodeId) {
-        return new PeerName(nodeId, new DirectoryId(new UUID(9, nodeId)));
+    private static RaftPeerName name(int nodeId) {
+        return new RaftPeerName(nodeId, new DirectoryId(new UUID(9, nodeId)));
     }
 
     private void member(int nodeId, HostPort address, OptionalLong sinceContactMs) {

@@ -7,15 +7,15 @@ import io.taffrail.api.transport.TlsContexts;
 import io.taffrail.api.transport.TlsIdentity;
 import io.taffrail.cli.access.Password;
 import io.taffrail.cli.access.PasswordChanges;
-import io.taffrail.cli.node.DevAuthority;
+import io.taffrail.cli.node.DevCertificateAuthority;
 import io.taffrail.client.Admin;
 import io.taffrail.client.ClientSettings;
 import io.taffrail.client.Credentials;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.NewTopic;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Traffic;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.ConnectionPurpose;
 import io.taffrail.client.control.RemoteAdmin;
 import io.taffrail.model.Clock;
 import io.taffrail.model.access.AccessChange;
@@ -82,7 +82,7 @@ public final class SecuredNode implements AutoCloseable {
         return process;
     }
 
-    public DevAuthority authority() {
+    public DevCertificateAuthority authority() {
         return security.authority();
     }
 
@@ -202,9 +202,9 @@ public final class SecuredNode implements AutoCloseable {
 
     /** Returns a new channel for stubs, which is closed with the node. */
     public ManagedChannel channel(Credentials credentials) {
-        Connection connection = new Connection(settings(credentials), Clock.SYSTEM);
+        ClusterConnection connection = new ClusterConnection(settings(credentials), Clock.SYSTEM);
         closing.push(connection::close);
-        return connection.channels().channel(process.api(), Traffic.CONTROL);
+        return connection.channels().channel(process.api(), ConnectionPurpose.CONTROL);
     }
 
     private ClientSettings settings(Credentials credentials) {

@@ -11,7 +11,7 @@ import com.nimbusds.jose.jwk.JWKSet;
 import com.nimbusds.jose.jwk.gen.ECKeyGenerator;
 import com.nimbusds.jwt.JWTClaimsSet;
 import com.nimbusds.jwt.SignedJWT;
-import io.taffrail.cli.node.DevAuthority;
+import io.taffrail.cli.node.DevCertificateAuthority;
 import io.taffrail.client.Credentials;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -23,7 +23,7 @@ import java.util.List;
 /** CA and issuer of tokens, with the certificates of the nodes and of an administrator. */
 public record SecurityFiles(
         Path folder,
-        DevAuthority authority,
+        DevCertificateAuthority authority,
         Credentials node,
         Credentials administrator,
         ECKey signing) {
@@ -31,7 +31,7 @@ public record SecurityFiles(
     private static final String KEYS = "keys.json";
 
     public static SecurityFiles create(Path folder) throws IOException, JOSEException {
-        DevAuthority authority = DevAuthority.create(folder);
+        DevCertificateAuthority authority = DevCertificateAuthority.create(folder);
         ECKey signing = new ECKeyGenerator(Curve.P_256).keyID("first").generate();
         Files.writeString(folder.resolve(KEYS), new JWKSet(signing).toString());
         return new SecurityFiles(

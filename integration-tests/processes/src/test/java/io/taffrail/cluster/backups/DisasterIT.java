@@ -3,7 +3,7 @@ package io.taffrail.cluster.backups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.cli.node.DevAuthority;
+import io.taffrail.cli.node.DevCertificateAuthority;
 import io.taffrail.client.ClientSettings;
 import io.taffrail.client.Consumer;
 import io.taffrail.client.ConsumerRecord;
@@ -66,7 +66,7 @@ class DisasterIT {
 
     @Test
     void oneCommandBringsAllBackAndTheProgramsContinue() throws Exception {
-        admin = DevAuthority.create(folder.resolve("secrets")).issueNode("node");
+        admin = DevCertificateAuthority.create(folder.resolve("secrets")).issueNode("node");
         try (Seaweed store = Seaweed.start(folder.resolve("store"));
                 StoreRelay opened = StoreRelay.start(store.endpoint());
                 ClusterProcesses started = start(store, opened)) {

@@ -32,7 +32,7 @@ import io.taffrail.testsupport.FreePorts;
 import io.taffrail.testsupport.Seaweed;
 import io.taffrail.testsupport.StoreRelay;
 import io.taffrail.tier.store.AccessKey;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.workload.Deadline;
 import java.io.IOException;
@@ -313,7 +313,7 @@ class TieredNodeIT {
         byte[] bytes = new byte[(int) first.bytes()];
         bucket.getWhole(first.key(), bytes.length).get(bytes);
         bytes[bytes.length / 2] ^= 1;
-        bucket.put(first.key(), Content.of(bytes));
+        bucket.put(first.key(), ObjectContent.of(bytes));
 
         assertCorrupt(partition);
         Deadline.await(
@@ -324,7 +324,7 @@ class TieredNodeIT {
                                 .contains("damaged objects in the store"));
 
         bytes[bytes.length / 2] ^= 1;
-        bucket.put(first.key(), Content.of(bytes));
+        bucket.put(first.key(), ObjectContent.of(bytes));
         Deadline.await(
                 "health forgets the damage without another reader",
                 () ->

@@ -3,7 +3,7 @@ package io.taffrail.cluster.upgrade;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.cli.node.DevAuthority;
+import io.taffrail.cli.node.DevCertificateAuthority;
 import io.taffrail.client.Admin;
 import io.taffrail.client.Credentials;
 import io.taffrail.client.PartitionRef;
@@ -60,7 +60,7 @@ class RollingUpgradeIT {
     @Tag("soak")
     @Test
     void anUpgradeAndTheWayBackLoseRepeatAndReorderNothing() throws Exception {
-        DevAuthority authority = DevAuthority.create(folder);
+        DevCertificateAuthority authority = DevCertificateAuthority.create(folder);
         ClusterOptions options =
                 withTls(ClusterOptions.combined(NODES), authority.issueNode("node"));
         Credentials client = authority.issueClient("admin");

@@ -23,9 +23,9 @@ import io.taffrail.api.v1.ReassignPartitionsRequest;
 import io.taffrail.api.v1.ReplaceDiskRequest;
 import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.api.v1.UnregisterBrokerRequest;
-import io.taffrail.controller.decide.Command;
-import io.taffrail.controller.quorum.TooLargeException;
-import io.taffrail.controller.ratis.BrokerCommands;
+import io.taffrail.controller.decide.MetadataCommand;
+import io.taffrail.controller.quorum.CommandTooLargeException;
+import io.taffrail.controller.ratis.BrokerCommandTranslator;
 import io.taffrail.model.LogError;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.NamePattern;
@@ -117,7 +117,7 @@ class ControllerErrorsTest {
     @Provokes(LogError.CHANGE_TOO_LARGE)
     void changeThatTheLogDoesNotTake() {
         start(FeatureLevel.MAX);
-        controller.failSubmits(new TooLargeException(5_000, 4_000));
+        controller.failSubmits(new CommandTooLargeException(5_000, 4_000));
         refusal(quotas(1)).is(LogError.CHANGE_TOO_LARGE).with("size", 5_000).with("limit", 4_000);
     }
 
@@ -127,8 +127,8 @@ class ControllerErrorsTest {
     @Provokes(LogError.NODE_TOO_OLD)
     void finalizingWithOlderBrokers() {
         start(FeatureLevel.SERVED, 1);
-        apply(BrokerCommands.toModel(registration(2, FeatureLevel.SERVED)));
-        apply(BrokerCommands.toModel(registration(3, FeatureLevel.SERVED)));
+        apply(BrokerCommandTranslator.toModel(registration(2, FeatureLevel.SERVED)));
+        apply(BrokerCommandTranslator.toModel(registration(3, FeatureLevel.SERVED)));
         finalizing().is(LogError.NODE_TOO_OLD).with("node_ids", "2,3");
     }
 
@@ -177,14 +177,14 @@ class ControllerErrorsTest {
         PartitionEntry partition =
                 controller.state().image().topic("t").orElseThrow().partitions().get(0);
         apply(
-                new Command.ReportReplica(
+                new MetadataCommand.ReportReplica(
                         partition.topicId(),
                         0,
                         partition.leaderEpoch(),
                         3,
                         epoch(3),
                         ReplicaFault.CONTRADICTS,
-                        new Command.SuspectLog(OptionalInt.empty(), 0)));
+                        new MetadataCommand.SuspectLog(OptionalInt.empty(), 0)));
         electing(unclean()).is(LogError.LEADER_CHOICE_REQUIRED);
     }
 
@@ -195,7 +195,7 @@ class ControllerErrorsTest {
         createTopic(1);
         assertThat(moving(2).hasError()).isFalse();
         fence(1);
-        apply(new Command.ReplaceDisk(1));
+        apply(new MetadataCommand.ReplaceDisk(1));
         ErrorAnswer.of(moving(3).getError())
                 .is(LogError.INVALID_CONFIG)
                 .with("needed_broker_ids", 2);
@@ -206,8 +206,8 @@ class ControllerErrorsTest {
     private void start(int featureLevel, int... brokerIds) {
         controller = ScriptedController.start(featureLevel);
         for (int brokerId : brokerIds) {
-            apply(BrokerCommands.toModel(registration(brokerId, FeatureLevel.MAX)));
-            apply(new Command.UnfenceBroker(brokerId, epoch(brokerId), controller.term()));
+            apply(BrokerCommandTranslator.toModel(registration(brokerId, FeatureLevel.MAX)));
+            apply(new MetadataCommand.UnfenceBroker(brokerId, epoch(brokerId), controller.term()));
         }
     }
 
@@ -229,10 +229,10 @@ class ControllerErrorsTest {
     }
 
     private void fence(int brokerId) {
-        apply(new Command.FenceBroker(brokerId, epoch(brokerId), controller.term()));
+        apply(new MetadataCommand.FenceBroker(brokerId, epoch(brokerId), controller.term()));
     }
 
-    private void apply(Command command) {
+    private void apply(MetadataCommand command) {
         assertThat(controller.submit(command, 0).join().decision().refusal()).isEmpty();
     }
 

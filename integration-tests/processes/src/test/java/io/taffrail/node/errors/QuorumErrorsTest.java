@@ -19,8 +19,8 @@ import io.taffrail.api.v1.AddControllerRequest;
 import io.taffrail.api.v1.ControllerRef;
 import io.taffrail.api.v1.RemoveControllerRequest;
 import io.taffrail.api.v1.TransferControllerLeadershipRequest;
-import io.taffrail.controller.membership.GroupChangeException;
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.membership.QuorumChangeException;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.model.LogError;
 import io.taffrail.model.cluster.FeatureLevel;
 import java.io.IOException;
@@ -122,7 +122,7 @@ class QuorumErrorsTest {
     @Provokes(LogError.CONTROLLER_EXISTS)
     void memberWithAnotherDisk() {
         controller.addFollower(NEW, COMMITTED, 0);
-        PeerName wiped = new PeerName(NEW, name(5).directoryId());
+        RaftPeerName wiped = new RaftPeerName(NEW, name(5).directoryId());
         refusal(add(waiting().setPeerId(wiped.toString())))
                 .is(LogError.CONTROLLER_EXISTS)
                 .with("directory_id", name(NEW).directoryId());
@@ -159,7 +159,7 @@ class QuorumErrorsTest {
     void changeThatRaftDoesNotMake() {
         controller.addFollower(2, COMMITTED, 0);
         controller.failGroupChanges(
-                new GroupChangeException(LogError.QUORUM_CHANGE_FAILED, "try again later", null));
+                new QuorumChangeException(LogError.QUORUM_CHANGE_FAILED, "try again later", null));
         removing(2).is(LogError.QUORUM_CHANGE_FAILED).says("try again later");
         transferring().is(LogError.QUORUM_CHANGE_FAILED);
     }

@@ -15,20 +15,20 @@ import io.taffrail.api.internal.v1.SessionRequest;
 import io.taffrail.api.internal.v1.SessionResponse;
 import io.taffrail.controller.ControllerPeer;
 import io.taffrail.controller.ControllerSettings;
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.CommandResult;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.decide.Decision;
-import io.taffrail.controller.membership.GroupChanges;
-import io.taffrail.controller.membership.GroupPeer;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.controller.membership.OwnIntroduction;
-import io.taffrail.controller.quorum.Applied;
-import io.taffrail.controller.quorum.PeerName;
+import io.taffrail.controller.membership.QuorumReconfiguration;
+import io.taffrail.controller.membership.QuorumVoter;
+import io.taffrail.controller.quorum.AppliedCommand;
 import io.taffrail.controller.quorum.Quorum;
 import io.taffrail.controller.quorum.QuorumMember;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.controller.service.ControllerExecutors;
 import io.taffrail.controller.service.ControllerServices;
 import io.taffrail.controller.service.QuorumChanges;
-import io.taffrail.controller.service.QuorumServiceImpl;
+import io.taffrail.controller.service.QuorumGrpcService;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.DirectoryId;
@@ -60,7 +60,7 @@ import java.util.function.Consumer;
  * that the test describes. It has states that real nodes would need many seconds to reach. Its
  * clock stands still, so it fences no broker. Thread-safe.
  */
-final class ScriptedController implements Quorum, GroupChanges, AutoCloseable {
+final class ScriptedController implements Quorum, QuorumReconfiguration, AutoCloseable {
     static final String CLUSTER_ID = new UUID(0xc, 1).toString();
     static final int MAX_BROKER_REPLICAS = 40;
     static final long COMMITTED = 1_000;
@@ -72,7 +72,7 @@ final class ScriptedController implements Quorum, GroupChanges, AutoCloseable {
     private final List<QuorumMember> members = new CopyOnWriteArrayList<>();
     private final AtomicLong topicIds = new AtomicLong();
     private final ControllerServices services;
-    private final QuorumServiceImpl quorumService;
+    private final QuorumGrpcService quorumService;
     private ControllerState state = ControllerState.EMPTY; // guarded by this
     private Optional<Exception> submitFailure = Optional.empty(); // guarded by this
     private volatile CompletableFuture<Void> groupChange = CompletableFuture.completedFuture(null);
@@ -90,7 +90,7 @@ final class ScriptedController implements Quorum, GroupChanges, AutoCloseable {
                         () -> new TopicId(7, topicIds.incrementAndGet()),
                         why -> {});
         quorumService =
-                new QuorumServiceImpl(
+                new QuorumGrpcService(
                         new OwnIntroduction(settings),
                         this,
                         new QuorumChanges(
@@ -136,8 +136,8 @@ final class ScriptedController implements Quorum, GroupChanges, AutoCloseable {
                 .build();
     }
 
-    static PeerName name(int nodeId) {
-        return new PeerName(nodeId, new DirectoryId(new UUID(0xd, nodeId)));
+    static RaftPeerName name(int nodeId) {
+        return new RaftPeerName(nodeId, new DirectoryId(new UUID(0xd, nodeId)));
     }
 
     /** Returns the address of a member. No test connects to it. */
@@ -218,14 +218,15 @@ final class ScriptedController implements Quorum, GroupChanges, AutoCloseable {
     // The log
 
     @Override
-    public synchronized CompletableFuture<Applied> submit(Command command, long timeMs) {
+    public synchronized CompletableFuture<AppliedCommand> submit(
+            MetadataCommand command, long timeMs) {
         if (submitFailure.isPresent()) {
             return CompletableFuture.failedFuture(submitFailure.get());
         }
         MetadataVersion at = new MetadataVersion(TERM, state.image().version().index() + 1);
-        Decision decision = state.decide(command, at, timeMs);
+        CommandResult decision = state.decide(command, at, timeMs);
         state = state.after(decision, at);
-        return CompletableFuture.completedFuture(new Applied(at, decision, state));
+        return CompletableFuture.completedFuture(new AppliedCommand(at, decision, state));
     }
 
     @Override
@@ -291,20 +292,20 @@ final class ScriptedController implements Quorum, GroupChanges, AutoCloseable {
     }
 
     @Override
-    public List<GroupPeer> peers() {
+    public List<QuorumVoter> peers() {
         return members.stream()
                 .map(QuorumMember::name)
-                .map(name -> new GroupPeer(name, address(name.nodeId()), address(name.nodeId())))
+                .map(name -> new QuorumVoter(name, address(name.nodeId()), address(name.nodeId())))
                 .toList();
     }
 
     @Override
-    public CompletableFuture<Void> change(List<PeerName> from, List<GroupPeer> to) {
+    public CompletableFuture<Void> change(List<RaftPeerName> from, List<QuorumVoter> to) {
         return groupChange;
     }
 
     @Override
-    public CompletableFuture<Void> transferTo(PeerName name) {
+    public CompletableFuture<Void> transferTo(RaftPeerName name) {
         return groupChange;
     }
 

@@ -18,11 +18,11 @@ import io.taffrail.api.v1.TransactRequest;
 import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.Writer;
 import io.taffrail.client.TaffrailClient;
-import io.taffrail.console.records.Range;
+import io.taffrail.console.records.PartitionOffsetRange;
 import io.taffrail.console.records.RecordQuery;
-import io.taffrail.console.records.Selection;
+import io.taffrail.console.records.SelectedOffsets;
 import io.taffrail.console.values.TopicTypes;
-import io.taffrail.console.web.Parameters;
+import io.taffrail.console.web.HttpParameters;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.node.SharedNode;
 import io.taffrail.node.StubTransactions;
@@ -119,12 +119,13 @@ class WritersIT {
                 Map.of("topic", name, "from", "time", "time", "2001-01-01T00:00:00");
         try (TaffrailClient client = TaffrailClient.connect(node.api().toString())) {
             assertThat(
-                            Selection.of(
+                            SelectedOffsets.of(
                                             client.admin(),
-                                            RecordQuery.of(new Parameters(url), TopicTypes.NONE))
+                                            RecordQuery.of(
+                                                    new HttpParameters(url), TopicTypes.NONE))
                                     .ranges()
                                     .stream()
-                                    .mapToLong(Range::size)
+                                    .mapToLong(PartitionOffsetRange::size)
                                     .sum())
                     .isEqualTo(2);
         } finally {

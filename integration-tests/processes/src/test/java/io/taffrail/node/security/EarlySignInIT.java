@@ -12,8 +12,8 @@ import io.taffrail.api.v1.DescribeCallerRequest;
 import io.taffrail.api.v1.SignInRequest;
 import io.taffrail.api.v1.SignInServiceGrpc;
 import io.taffrail.client.ClientSettings;
-import io.taffrail.client.connection.Connection;
-import io.taffrail.client.connection.Traffic;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.ConnectionPurpose;
 import io.taffrail.model.Clock;
 import io.taffrail.node.NodeProcess;
 import io.taffrail.testsupport.FreePorts;
@@ -74,14 +74,15 @@ class EarlySignInIT {
                         "roles=broker",
                         "controllers=9@" + FreePorts.next() + ":" + FreePorts.next().port()));
         try (NodeProcess process = NodeProcess.prepare(folder, List.of(), sets);
-                Connection connection =
-                        new Connection(
+                ClusterConnection connection =
+                        new ClusterConnection(
                                 ClientSettings.of(process.api().toString())
                                         .withCredentials(security.administrator()),
                                 Clock.SYSTEM)) {
             process.launch();
             process.awaitServing();
-            ManagedChannel channel = connection.channels().channel(process.api(), Traffic.CONTROL);
+            ManagedChannel channel =
+                    connection.channels().channel(process.api(), ConnectionPurpose.CONTROL);
 
             for (String token :
                     List.of(

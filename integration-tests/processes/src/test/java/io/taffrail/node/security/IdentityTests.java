@@ -8,7 +8,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 import io.taffrail.api.transport.TlsContexts;
-import io.taffrail.cli.node.DevAuthority;
+import io.taffrail.cli.node.DevCertificateAuthority;
 import io.taffrail.client.ClientSettings;
 import io.taffrail.client.Consumer;
 import io.taffrail.client.Credentials;
@@ -78,7 +78,7 @@ public abstract class IdentityTests {
     @Test
     void theSameNameFromAnotherCaOrInATokenIsSomeoneElse(@TempDir Path folder) throws Exception {
         Credentials forged =
-                DevAuthority.create(folder)
+                DevCertificateAuthority.create(folder)
                         .issueClient("admin")
                         .withCa(node.own().tlsCa().orElseThrow());
 
@@ -95,7 +95,7 @@ public abstract class IdentityTests {
 
     @Test
     void aDroppedCaEndsItsConnectionsAndNoOthers(@TempDir Path folder) throws Exception {
-        DevAuthority former = DevAuthority.create(folder);
+        DevCertificateAuthority former = DevCertificateAuthority.create(folder);
         Path ca = node.own().tlsCa().orElseThrow();
         SSLContext administrator = SecuredNode.tls(former.issueClient("admin").withCa(ca));
         SSLContext peer = SecuredNode.tls(former.issueNode("node").withCa(ca));
@@ -158,7 +158,7 @@ public abstract class IdentityTests {
     void clientRefusesANodeFromAnotherCa(@TempDir Path folder) throws Exception {
         ClientSettings settings =
                 ClientSettings.of(node.process().api().toString())
-                        .withCredentials(DevAuthority.create(folder).issueClient("any"))
+                        .withCredentials(DevCertificateAuthority.create(folder).issueClient("any"))
                         .withConnectTimeout(Duration.ofMillis(1));
         try (TaffrailClient client = TaffrailClient.connect(settings)) {
             assertThatThrownBy(() -> client.admin().describeCluster().join())

@@ -8,8 +8,8 @@ import io.taffrail.cli.Main;
 import io.taffrail.cli.Streams;
 import io.taffrail.kafka.GatewaySettings;
 import io.taffrail.kafka.KafkaGateway;
-import io.taffrail.logstore.recovery.Checkpoint;
-import io.taffrail.logstore.recovery.Suspicion;
+import io.taffrail.logstore.recovery.LogCheckpointFile;
+import io.taffrail.logstore.recovery.LossSuspicion;
 import io.taffrail.testsupport.Operation;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.SimulatedDisk;
@@ -187,7 +187,7 @@ class LastCopyTest {
     }
 
     private boolean isMarkedAsShort(String topic) throws IOException {
-        return Suspicion.lossIn(disk, segmentWith(topic, "first").getParent()).isPresent();
+        return LossSuspicion.lossIn(disk, segmentWith(topic, "first").getParent()).isPresent();
     }
 
     private void fill(String topic, String recovery) {
@@ -201,7 +201,7 @@ class LastCopyTest {
     private void damage(String topic, String word) throws IOException {
         Path segment = segmentWith(topic, word);
         disk.flipBit(segment, text(segment).lastIndexOf(word), 0);
-        disk.deleteQuietly(segment.resolveSibling(Checkpoint.FILE_NAME));
+        disk.deleteQuietly(segment.resolveSibling(LogCheckpointFile.FILE_NAME));
     }
 
     private Path segmentWith(String topic, String word) throws IOException {

@@ -4,7 +4,7 @@ package io.taffrail.node.storage;
 import io.taffrail.broker.node.Node;
 import io.taffrail.broker.node.NodeEnvironment;
 import io.taffrail.broker.node.config.NodeConfig;
-import io.taffrail.broker.state.directory.Machine;
+import io.taffrail.broker.state.directory.HostMachine;
 import io.taffrail.broker.transport.peer.NettyChannelFactory;
 import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
@@ -130,7 +130,7 @@ public final class SimulatedDiskNode implements AutoCloseable {
      * Machine that has booted again after each power cut. Its lock always succeeds, because no
      * other process uses the disk.
      */
-    private record Machinery(int boot) implements Machine {
+    private record Machinery(int boot) implements HostMachine {
         @Override
         public Closeable lock(Path directory) {
             return () -> {};

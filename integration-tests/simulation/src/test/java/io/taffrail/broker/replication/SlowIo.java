@@ -8,7 +8,7 @@ public final class SlowIo {
     private SlowIo() {}
 
     /** Reports for each open log that an operation has been running for {@code duration}. */
-    public static void report(Replicas replicas, Duration duration) {
+    public static void report(ReplicaSupervisor replicas, Duration duration) {
         replicas.all()
                 .forEach(replica -> replica.log().ifPresent(log -> replica.ioSlow(log, duration)));
     }

@@ -8,11 +8,11 @@ import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.PartitionReassignment;
 import io.taffrail.api.v1.PlanReassignmentResponse;
 import io.taffrail.api.v1.ReadResponse;
-import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
 import io.taffrail.broker.replication.decide.LeaderState;
 import io.taffrail.broker.replication.decide.LeadershipStart;
-import io.taffrail.broker.replication.decide.Removals;
-import io.taffrail.controller.decide.Command;
+import io.taffrail.broker.replication.decide.LogRemovals;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.simulation.SimBroker;
@@ -80,18 +80,19 @@ enum AgeBug {
                 state.decide(misread(command, state.image()), at, timeMs);
     }
 
-    private Command misread(Command command, MetadataImage image) {
-        if (this == THROTTLE_IS_LOST && command instanceof Command.DecommissionBroker leave) {
-            return new Command.DecommissionBroker(
+    private MetadataCommand misread(MetadataCommand command, MetadataImage image) {
+        if (this == THROTTLE_IS_LOST
+                && command instanceof MetadataCommand.DecommissionBroker leave) {
+            return new MetadataCommand.DecommissionBroker(
                     leave.brokerId(), leave.cancel(), OptionalLong.empty());
         }
         if (this == DEAD_BROKERS_WAIT_FOR_EACH_OTHER
-                && command instanceof Command.DrainBroker
+                && command instanceof MetadataCommand.DrainBroker
                 && image.brokers().stream()
                                 .filter(broker -> broker.fenced() && broker.decommissioning())
                                 .count()
                         > 1) {
-            return new Command.ProveMajority(); // changes nothing
+            return new MetadataCommand.ProveMajority(); // changes nothing
         }
         return command;
     }
@@ -105,7 +106,7 @@ enum AgeBug {
     private static LeaderState restartingCopies(LeadershipStart start) {
         return new LeaderState(start) {
             @Override
-            public boolean isOvertaken(FollowerOpen open, Removals here) {
+            public boolean isOvertaken(FollowerOpenRequest open, LogRemovals here) {
                 return super.isOvertaken(open, here)
                         || open.logEndOffset() < here.tombstoneHorizon();
             }

@@ -11,7 +11,7 @@ import io.taffrail.api.v1.LogServiceGrpc.LogServiceFutureStub;
 import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.api.v1.QueueServiceGrpc.QueueServiceFutureStub;
 import io.taffrail.broker.backups.take.BackupPlan;
-import io.taffrail.broker.backups.take.PointRetention;
+import io.taffrail.broker.backups.take.RecoveryPointRetention;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -85,7 +85,7 @@ final class AgeCluster {
                         this::image,
                         this::nowMs,
                         POINT_RETENTION,
-                        PointRetention.Thinning.HOURLY,
+                        RecoveryPointRetention.Thinning.HOURLY,
                         POINT_INTERVAL.multipliedBy(4));
     }
 

@@ -7,12 +7,12 @@ import io.taffrail.api.internal.v1.BackupPiece;
 import io.taffrail.api.internal.v1.ReleaseResponse;
 import io.taffrail.broker.backups.take.BackupPlan;
 import io.taffrail.broker.backups.take.BackupSettings;
-import io.taffrail.broker.backups.take.PointRetention;
+import io.taffrail.broker.backups.take.RecoveryPointRetention;
 import io.taffrail.controller.decide.BackupRequest;
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.CommandReply;
+import io.taffrail.controller.decide.CommandResult;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.decide.Decision;
-import io.taffrail.controller.decide.Reply;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.controller.decide.TierRequest;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataChange;
@@ -21,7 +21,7 @@ import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.tier.BackupChange;
-import io.taffrail.model.tier.Backups;
+import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.model.tier.TierChange;
 import io.taffrail.tier.write.RestoredManifest;
 import java.time.Duration;
@@ -131,17 +131,20 @@ enum BackupBug {
             }
 
             @Override
-            public PointRetention.Thinning thinning() {
-                PointRetention.Thinning right = PointExpiryModel.THINNING;
+            public RecoveryPointRetention.Thinning thinning() {
+                RecoveryPointRetention.Thinning right = PointExpiryModel.THINNING;
                 return is(COARSE_THINNING)
-                        ? new PointRetention.Thinning(
+                        ? new RecoveryPointRetention.Thinning(
                                 right.after(), right.period().multipliedBy(10))
                         : right;
             }
 
             @Override
             public Optional<BackupCommand> expiry(
-                    Backups backups, UUID clusterId, BackupSettings settings, long sinceNewestMs) {
+                    BackupMetadata backups,
+                    UUID clusterId,
+                    BackupSettings settings,
+                    long sinceNewestMs) {
                 return super.expiry(
                         backups,
                         clusterId,
@@ -165,23 +168,23 @@ enum BackupBug {
      *
      * @param excluded id of the topic that has no backup, in the former cluster
      */
-    Decision decide(
+    CommandResult decide(
             ControllerState state,
-            Command command,
+            MetadataCommand command,
             MetadataVersion at,
             long timeMs,
             Supplier<TopicId> excluded) {
         Optional<BackupRequest> request = requestIn(command);
         if (is(STALE_COMMIT) && request.orElse(null) instanceof BackupRequest.Commit commit) {
-            return new Decision(
+            return new CommandResult(
                     List.of(change(new BackupChange.Kept(commit.point(), timeMs, commit.terms()))),
                     state.ledger(),
-                    new Reply.Done());
+                    new CommandReply.Done());
         }
         if (!(request.orElse(null) instanceof BackupRequest.Restore step)) {
             return state.decide(command, at, timeMs);
         }
-        Decision decision =
+        CommandResult decision =
                 state.decide(
                         commandOf(
                                 new BackupRequest.Restore(
@@ -195,7 +198,7 @@ enum BackupBug {
                                         step.isLast())),
                         at,
                         timeMs);
-        return new Decision(
+        return new CommandResult(
                 decision.changes().stream().flatMap(this::published).toList(),
                 decision.ledger(),
                 decision.reply());
@@ -259,14 +262,14 @@ enum BackupBug {
         return new MetadataChange.TierChanged(new TierChange.BackupChanged(change));
     }
 
-    static Optional<BackupRequest> requestIn(Command command) {
-        return command instanceof Command.ChangeTiers tiers
+    static Optional<BackupRequest> requestIn(MetadataCommand command) {
+        return command instanceof MetadataCommand.ChangeTiers tiers
                         && tiers.request() instanceof TierRequest.Backup backup
                 ? Optional.of(backup.request())
                 : Optional.empty();
     }
 
-    static Command commandOf(BackupRequest request) {
-        return new Command.ChangeTiers(new TierRequest.Backup(request));
+    static MetadataCommand commandOf(BackupRequest request) {
+        return new MetadataCommand.ChangeTiers(new TierRequest.Backup(request));
     }
 }

@@ -15,7 +15,7 @@ import io.taffrail.api.v1.PartitionRef;
 import io.taffrail.api.v1.ReassignPartitionsRequest;
 import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.controller.decide.BackupRequest;
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.simulation.LoggedBugs;
@@ -124,7 +124,7 @@ public final class BackupRun {
     /**
      * Lets a commit of the first point arrive again, long after it, in the place of some expiries.
      */
-    private Command withLateCommits(Command command, MetadataVersion at) {
+    private MetadataCommand withLateCommits(MetadataCommand command, MetadataVersion at) {
         return at.index() % 5 == 0
                         && BackupBug.requestIn(command).orElse(null) instanceof BackupRequest.Expire
                 ? BackupBug.commandOf(

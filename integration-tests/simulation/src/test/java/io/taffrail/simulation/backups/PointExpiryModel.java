@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.backups;
 
-import io.taffrail.broker.backups.take.PointRetention;
+import io.taffrail.broker.backups.take.RecoveryPointRetention;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.tier.BackupChange.Kept;
-import io.taffrail.model.tier.PointTerms;
+import io.taffrail.model.tier.RecoveryPointRetentionTerms;
 import io.taffrail.simulation.SimCluster;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -23,15 +23,15 @@ import java.util.function.Supplier;
  */
 public final class PointExpiryModel {
     static final Duration INTERVAL = Duration.ofSeconds(1);
-    static final PointRetention.Thinning THINNING =
-            new PointRetention.Thinning(Duration.ofSeconds(3), Duration.ofSeconds(2));
+    static final RecoveryPointRetention.Thinning THINNING =
+            new RecoveryPointRetention.Thinning(Duration.ofSeconds(3), Duration.ofSeconds(2));
 
     private record Taken(Kept kept, long trueMs) {}
 
     private final Supplier<MetadataImage> metadata;
     private final LongSupplier trueMs;
     private final Duration retention;
-    private final PointRetention.Thinning thinning;
+    private final RecoveryPointRetention.Thinning thinning;
     private final Duration slack;
     private final NavigableMap<Long, Taken> taken = new TreeMap<>();
     private final List<Long> present = new ArrayList<>();
@@ -54,7 +54,7 @@ public final class PointExpiryModel {
             Supplier<MetadataImage> metadata,
             LongSupplier trueMs,
             Duration retention,
-            PointRetention.Thinning thinning,
+            RecoveryPointRetention.Thinning thinning,
             Duration slack) {
         this.metadata = metadata;
         this.trueMs = trueMs;
@@ -106,7 +106,7 @@ public final class PointExpiryModel {
     private boolean mayThin(Taken point, Taken successor) {
         long periodMs = thinning.period().toMillis();
         return hasAge(successor, thinning.after())
-                && point.kept.terms().filter(PointTerms::isRequested).isEmpty()
+                && point.kept.terms().filter(RecoveryPointRetentionTerms::isRequested).isEmpty()
                 && point.kept.point().timeMs() / periodMs
                         == successor.kept.point().timeMs() / periodMs;
     }

@@ -14,8 +14,8 @@ import io.taffrail.api.v1.DeleteTopicRequest;
 import io.taffrail.api.v1.DescribeClusterRequest;
 import io.taffrail.api.v1.RestoreClusterRequest;
 import io.taffrail.api.v1.RestoreTopicRequest;
+import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.model.tier.BackupPoint;
-import io.taffrail.model.tier.Backups;
 import io.taffrail.simulation.RecordForm;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimCluster;
@@ -25,9 +25,9 @@ import io.taffrail.simulation.SimProducer;
 import io.taffrail.simulation.tiers.SimBucket;
 import io.taffrail.simulation.tiers.TierEnding;
 import io.taffrail.simulation.tiers.TierOptions;
-import io.taffrail.tier.backup.BackupKeys;
+import io.taffrail.tier.backup.BackupObjectKeys;
+import io.taffrail.tier.backup.BackupSeries;
 import io.taffrail.tier.backup.BackupStore;
-import io.taffrail.tier.backup.Series;
 import java.io.IOException;
 import java.time.Duration;
 import java.time.Instant;
@@ -136,7 +136,7 @@ final class PointExpiryTest {
         ask(stub -> stub.deleteTopic(DeleteTopicRequest.newBuilder().setTopic(topic).build()));
     }
 
-    private Backups backups() {
+    private BackupMetadata backups() {
         return cluster.image().tiers().backups();
     }
 
@@ -283,7 +283,7 @@ final class PointExpiryTest {
         restartAll(Duration.ofSeconds(1), Duration.ofHours(-1));
         cluster.runFor(Duration.ofSeconds(8));
         BackupPoint later = takePoint();
-        Series series = store().allSeries().get(0);
+        BackupSeries series = store().allSeries().get(0);
 
         assertThat(series.upTo(Optional.of(Instant.ofEpochMilli(good.timeMs()))))
                 .containsExactly(good, later);
@@ -301,7 +301,7 @@ final class PointExpiryTest {
                 .hasSize(2)
                 .extracting(BackupPiece::getObject)
                 .containsOnly(pieces.get(0).getObject());
-        String shared = new BackupKeys(both.clusterId()).of(pieces.get(0).getObject());
+        String shared = new BackupObjectKeys(both.clusterId()).of(pieces.get(0).getObject());
 
         deleteTopic("secrets");
         BackupPoint later = takePoint();
@@ -338,7 +338,7 @@ final class PointExpiryTest {
         cluster.runFor(Duration.ofSeconds(6));
 
         assertThat(PointInvariants.lacksOf(store(), former)).isEmpty();
-        assertThat(Series.choose(store().allSeries(), Optional.empty(), "").clusterId())
+        assertThat(BackupSeries.choose(store().allSeries(), Optional.empty(), "").clusterId())
                 .isEqualTo(own.clusterId());
         cluster.runFor(RETENTION);
         assertThat(bucket.keys()).noneMatch(key -> key.contains(former.clusterId().toString()));

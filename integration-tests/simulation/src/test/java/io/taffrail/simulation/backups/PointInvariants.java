@@ -12,9 +12,9 @@ import io.taffrail.simulation.SimCluster;
 import io.taffrail.simulation.SimTable;
 import io.taffrail.simulation.tiers.SimBucket;
 import io.taffrail.testsupport.SimulatedStore;
-import io.taffrail.tier.backup.BackupKeys;
+import io.taffrail.tier.backup.BackupObjectKeys;
 import io.taffrail.tier.backup.BackupStore;
-import io.taffrail.tier.backup.PointCheck;
+import io.taffrail.tier.backup.RecoveryPointVerifier;
 import io.taffrail.tier.format.ObjectKey;
 import io.taffrail.tier.store.StoreException;
 import java.nio.ByteBuffer;
@@ -118,7 +118,7 @@ final class PointInvariants implements SimBucket.Listener {
 
     static List<String> lacksOf(BackupStore backups, BackupPoint point) {
         try {
-            return PointCheck.after(backups, point.clusterId(), Runnable::run, 1)
+            return RecoveryPointVerifier.after(backups, point.clusterId(), Runnable::run, 1)
                     .holes(backups.index(point).getTopicsList(), any -> false)
                     .join()
                     .stream()
@@ -140,13 +140,14 @@ final class PointInvariants implements SimBucket.Listener {
                                     .filter(piece ->
                                             piece.getObject().getAttempt() < point.number())
                                     .count();
-            List<PointCheck.Part> parts = PointCheck.Part.of(index.getTopicsList());
+            List<RecoveryPointVerifier.Part> parts =
+                    RecoveryPointVerifier.Part.of(index.getTopicsList());
             parts.forEach(this::checkHistory);
             if (cluster.clients().history().isLossy()) {
                 return;
             }
             checkInstant(point, parts);
-            for (PointCheck.Part part : parts) {
+            for (RecoveryPointVerifier.Part part : parts) {
                 List<ByteBuffer> entries = new ArrayList<>();
                 for (BackupPiece piece : part.stored().getLog().getPiecesList()) {
                     entries.addAll(CommitHistory.split(backups.entries(point.clusterId(), piece)));
@@ -160,7 +161,7 @@ final class PointInvariants implements SimBucket.Listener {
         }
     }
 
-    static CommitHistory.Name nameOf(PointCheck.Part part) {
+    static CommitHistory.Name nameOf(RecoveryPointVerifier.Part part) {
         return new CommitHistory.Name(part.topic().getName(), part.number());
     }
 
@@ -168,15 +169,15 @@ final class PointInvariants implements SimBucket.Listener {
      * Requires a moment, from the point's time on, at which all high watermarks were those of the
      * point.
      */
-    private void checkInstant(BackupPoint point, List<PointCheck.Part> parts) {
-        ToLongFunction<PointCheck.Part> reached =
+    private void checkInstant(BackupPoint point, List<RecoveryPointVerifier.Part> parts) {
+        ToLongFunction<RecoveryPointVerifier.Part> reached =
                 part -> history.of(nameOf(part)).reachedMs(part.stored().getLog().getEndOffset());
-        ToLongFunction<PointCheck.Part> passed =
+        ToLongFunction<RecoveryPointVerifier.Part> passed =
                 part ->
                         history.of(nameOf(part))
                                 .reachedMs(part.stored().getLog().getEndOffset() + 1);
-        PointCheck.Part last = Collections.max(parts, Comparator.comparingLong(reached));
-        PointCheck.Part first = Collections.min(parts, Comparator.comparingLong(passed));
+        RecoveryPointVerifier.Part last = Collections.max(parts, Comparator.comparingLong(reached));
+        RecoveryPointVerifier.Part first = Collections.min(parts, Comparator.comparingLong(passed));
         require(
                 passed.applyAsLong(first) >= point.timeMs(),
                 () ->
@@ -193,7 +194,7 @@ final class PointInvariants implements SimBucket.Listener {
      * Compares the pieces with the log that they were continued from, which also works after
      * losses.
      */
-    private void checkHistory(PointCheck.Part part) {
+    private void checkHistory(RecoveryPointVerifier.Part part) {
         if (!part.topic().getName().equals(SimCluster.TOPIC)) {
             return;
         }
@@ -220,7 +221,7 @@ final class PointInvariants implements SimBucket.Listener {
      * Compares the entries of a point, or of a log that was restored from it, with the committed
      * ones.
      */
-    void checkEntries(PointCheck.Part part, List<ByteBuffer> entries, String of) {
+    void checkEntries(RecoveryPointVerifier.Part part, List<ByteBuffer> entries, String of) {
         BackupLog log = part.stored().getLog();
         CommitHistory.Log committed = history.of(nameOf(part));
         List<ByteBuffer> found =
@@ -252,13 +253,13 @@ final class PointInvariants implements SimBucket.Listener {
         Set<String> needed = new HashSet<>();
         for (BackupChange.Kept each : cluster.image().tiers().backups().points().values()) {
             BackupIndex index = indexes.get(each.point().number());
-            needed.add(BackupKeys.of(each.point()));
+            needed.add(BackupObjectKeys.of(each.point()));
             BackupStore.piecesOf(index)
                     .forEach(piece ->
                             needed.add(
-                                    new BackupKeys(each.point().clusterId())
+                                    new BackupObjectKeys(each.point().clusterId())
                                             .of(piece.getObject())));
-            PointCheck.Part.of(index.getTopicsList())
+            RecoveryPointVerifier.Part.of(index.getTopicsList())
                     .forEach(part ->
                             part.tier()
                                     .manifest()

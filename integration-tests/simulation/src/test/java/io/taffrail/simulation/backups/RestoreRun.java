@@ -11,13 +11,13 @@ import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.RestoreClusterRequest;
 import io.taffrail.api.v1.StartPosition;
-import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicEntry;
-import io.taffrail.model.tier.Backups;
+import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.simulation.CommitHistory;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimChance;
@@ -29,7 +29,7 @@ import io.taffrail.simulation.tiers.SimBucket;
 import io.taffrail.simulation.transactions.SimTransactions;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.tier.backup.BackupStore;
-import io.taffrail.tier.backup.PointCheck;
+import io.taffrail.tier.backup.RecoveryPointVerifier;
 import java.time.Duration;
 import java.util.HashSet;
 import java.util.List;
@@ -52,7 +52,7 @@ final class RestoreRun {
     private final SimBucket bucket;
     private final boolean takesOver;
     private final BackupIndex index;
-    private final List<PointCheck.Part> parts;
+    private final List<RecoveryPointVerifier.Part> parts;
     private final Set<LogPlace> checked = new HashSet<>();
 
     private record LogPlace(int broker, CommitHistory.Name name) {}
@@ -75,7 +75,7 @@ final class RestoreRun {
                                                         .backups()
                                                         .points()
                                                         .keySet())));
-        this.parts = PointCheck.Part.of(index.getTopicsList());
+        this.parts = RecoveryPointVerifier.Part.of(index.getTopicsList());
         former.attach(cluster);
         cluster.brokers()
                 .forEach(broker -> broker.configure(List.of("backup.retention.ms=3600000")));
@@ -142,7 +142,7 @@ final class RestoreRun {
                         .build();
         AtomicBoolean intrudes = new AtomicBoolean(true);
         cluster.checkAfterEachStep(() -> {
-            Backups backups = cluster.image().tiers().backups();
+            BackupMetadata backups = cluster.image().tiers().backups();
             if (backups.origin().isPresent()
                     && cluster.image().topic(TopicEntry.GROUPS).isEmpty()
                     && intrudes.getAndSet(false)) {
@@ -152,8 +152,8 @@ final class RestoreRun {
                                 .filter(each -> each.image().equals(cluster.image()))
                                 .findFirst()
                                 .orElseThrow();
-                Command create =
-                        new Command.CreateTopic(
+                MetadataCommand create =
+                        new MetadataCommand.CreateTopic(
                                 TopicId.parse(cluster.world().newId().toString()),
                                 SimCluster.TOPIC,
                                 1,
@@ -177,7 +177,7 @@ final class RestoreRun {
                         .topicId()
                         .equals(former.excludedId()),
                 () -> "B14: the excluded topic has its former id");
-        for (PointCheck.Part part : parts) {
+        for (RecoveryPointVerifier.Part part : parts) {
             int formerEpoch = entryOf(former.cluster(), part).orElseThrow().leaderEpoch();
             require(
                     entryOf(cluster, part).orElseThrow().leaderEpoch() > formerEpoch,
@@ -187,7 +187,8 @@ final class RestoreRun {
         }
     }
 
-    private static Optional<PartitionEntry> entryOf(SimCluster any, PointCheck.Part part) {
+    private static Optional<PartitionEntry> entryOf(
+            SimCluster any, RecoveryPointVerifier.Part part) {
         return any.image()
                 .topic(part.topic().getName())
                 .flatMap(topic -> topic.partition(part.number()));
@@ -211,7 +212,7 @@ final class RestoreRun {
 
     /** Compares each log with the point, when its broker first leads with it. */
     private void checkLeaders() {
-        for (PointCheck.Part part : parts) {
+        for (RecoveryPointVerifier.Part part : parts) {
             BackupLog stored = part.stored().getLog();
             entryOf(cluster, part)
                     .filter(entry -> stored.getEndOffset() > 0)

@@ -24,7 +24,7 @@ import io.taffrail.simulation.tiers.TierEnding;
 import io.taffrail.simulation.tiers.TierOptions;
 import io.taffrail.testsupport.SimulatedStore;
 import io.taffrail.tier.format.ObjectKey;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,7 +85,7 @@ final class TierBackupTest {
 
     private void putBack(List<String> keys) throws IOException {
         for (String key : keys) {
-            bucket.put(key, Content.of(backup.getWhole(key, 1 << 20).array()));
+            bucket.put(key, ObjectContent.of(backup.getWhole(key, 1 << 20).array()));
         }
     }
 
@@ -409,7 +409,8 @@ final class TierBackupTest {
     void aQuietTopicLearnsOfATakeOver() throws IOException {
         restartWithDailySweeps();
         String tier = data.get(0).substring(0, data.get(0).indexOf('/'));
-        bucket.put(tier + "/taken-over/" + TierId.derivedFrom("next"), Content.of(new byte[1]));
+        bucket.put(
+                tier + "/taken-over/" + TierId.derivedFrom("next"), ObjectContent.of(new byte[1]));
         cluster.runFor(Duration.ofSeconds(330));
 
         assertThat(findings()).contains("tier_store_failing");

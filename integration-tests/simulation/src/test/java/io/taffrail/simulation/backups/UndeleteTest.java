@@ -30,8 +30,8 @@ import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.RestoreClusterRequest;
 import io.taffrail.broker.backups.take.BackupPlan;
 import io.taffrail.model.TopicId;
+import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.model.tier.BackupPoint;
-import io.taffrail.model.tier.Backups;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimCluster;
 import io.taffrail.simulation.SimDoor;
@@ -40,7 +40,7 @@ import io.taffrail.simulation.SimOptions;
 import io.taffrail.simulation.tiers.SimBucket;
 import io.taffrail.simulation.tiers.TierOptions;
 import io.taffrail.testsupport.SimulatedStore;
-import io.taffrail.tier.backup.BackupKeys;
+import io.taffrail.tier.backup.BackupObjectKeys;
 import io.taffrail.tier.backup.BackupStore;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -119,7 +119,7 @@ final class UndeleteTest {
         assertThat(cluster.anomalies()).isEmpty();
     }
 
-    private Backups backups() {
+    private BackupMetadata backups() {
         return cluster.image().tiers().backups();
     }
 
@@ -350,7 +350,7 @@ final class UndeleteTest {
         start(1, Map.of());
         writeSome(10);
         delete();
-        store.flipBit(BackupKeys.of(backups().newest().orElseThrow()), 20);
+        store.flipBit(BackupObjectKeys.of(backups().newest().orElseThrow()), 20);
 
         assertThat(call(channel -> admin(channel).restoreCluster(RESTORE)).refusal())
                 .contains("cannot be used", "--at");
@@ -371,7 +371,7 @@ final class UndeleteTest {
                 BackupStore.piecesOf(new BackupStore(store, 1 << 20).index(point))
                         .findFirst()
                         .orElseThrow();
-        String key = new BackupKeys(point.clusterId()).of(piece.getObject());
+        String key = new BackupObjectKeys(point.clusterId()).of(piece.getObject());
         if (isMissing) {
             store.delete(key);
         } else {

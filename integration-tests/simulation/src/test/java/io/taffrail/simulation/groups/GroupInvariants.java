@@ -7,18 +7,18 @@ import io.taffrail.broker.coordinator.StoredGroups;
 import io.taffrail.broker.coordinator.decide.CoordinatorRules;
 import io.taffrail.broker.coordinator.decide.GroupChecks;
 import io.taffrail.broker.coordinator.decide.GroupChecks.Batch;
-import io.taffrail.broker.coordinator.state.Claim;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorMemoryBudget;
+import io.taffrail.broker.coordinator.state.CoordinatorResult;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Decision;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.DecisionTime;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
 import io.taffrail.broker.coordinator.state.GroupRecord;
 import io.taffrail.broker.coordinator.state.GroupTable;
 import io.taffrail.broker.coordinator.state.GroupTimeouts;
-import io.taffrail.broker.coordinator.state.Message;
-import io.taffrail.broker.coordinator.state.Moment;
+import io.taffrail.broker.coordinator.state.MemberMessage;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Progress;
-import io.taffrail.broker.coordinator.state.Room;
 import io.taffrail.model.BrokenInvariantException;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.MetadataImage;
@@ -81,7 +81,7 @@ public final class GroupInvariants {
     }
 
     /** Returns the committed state of the group's partitions. */
-    Map<PartitionId, Claim> claims() {
+    Map<PartitionId, GroupPartitionEntry> claims() {
         return checks.table().claims(SimGroup.NAME);
     }
 
@@ -109,28 +109,29 @@ public final class GroupInvariants {
                     GroupTable table,
                     int leaderEpoch,
                     MetadataImage metadata,
-                    Moment now,
+                    DecisionTime now,
                     GroupTimeouts timeouts) {
                 return rules.begin(table, leaderEpoch, metadata, now, timeouts);
             }
 
             @Override
-            public Decision decide(
+            public CoordinatorResult decide(
                     CoordinatorState state,
-                    List<Event> events,
-                    Moment now,
+                    List<CoordinatorEvent> events,
+                    DecisionTime now,
                     GroupTimeouts timeouts,
-                    Room room) {
-                Decision decision = rules.decide(state, events, now, timeouts, room);
+                    CoordinatorMemoryBudget room) {
+                CoordinatorResult decision = rules.decide(state, events, now, timeouts, room);
                 decided(broker, events, decision);
                 return decision;
             }
         };
     }
 
-    private void decided(SimBroker broker, List<Event> events, Decision decision) {
-        for (Message message : decision.messages()) {
-            if (message instanceof Message.Changed changed && changed.joined().isEmpty()) {
+    private void decided(
+            SimBroker broker, List<CoordinatorEvent> events, CoordinatorResult decision) {
+        for (MemberMessage message : decision.messages()) {
+            if (message instanceof MemberMessage.Changed changed && changed.joined().isEmpty()) {
                 changed.lost().forEach(lost -> reportedLost.add(lost.grant()));
             }
         }
@@ -168,18 +169,18 @@ public final class GroupInvariants {
     }
 
     void acknowledged(GrantedPosition position) {
-        Progress progress = progress(position);
+        GroupPartitionPosition progress = progress(position);
         later(() -> {
-            Claim claim = claims().get(progress.partition());
+            GroupPartitionEntry claim = claims().get(progress.partition());
             if (claim == null || claim.grant() == progress.grant()) { // else it may have been reset
                 checks.acknowledged(SimGroup.NAME, progress);
             }
         });
     }
 
-    private static Progress progress(GrantedPosition position) {
+    private static GroupPartitionPosition progress(GrantedPosition position) {
         TopicPartition partition = position.partition();
-        return new Progress(
+        return new GroupPartitionPosition(
                 partition.topic(),
                 new PartitionId(partition.topicId(), partition.partition()),
                 position.grant(),

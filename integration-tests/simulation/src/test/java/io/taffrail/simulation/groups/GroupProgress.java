@@ -3,7 +3,7 @@ package io.taffrail.simulation.groups;
 
 import static io.taffrail.model.Invariants.check;
 
-import io.taffrail.broker.coordinator.state.Claim;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
 import io.taffrail.broker.coordinator.state.PartitionId;
 import java.util.HashMap;
 import java.util.Map;
@@ -20,7 +20,7 @@ final class GroupProgress {
     private final Map<PartitionId, Reached> reached = new HashMap<>();
 
     /** Called after each step, with the committed state of a partition and the end of its log. */
-    void checkStep(PartitionId partition, Claim claim, long endOffset, long nowMs) {
+    void checkStep(PartitionId partition, GroupPartitionEntry claim, long endOffset, long nowMs) {
         long offset = claim.position().offset();
         Reached before = reached.get(partition);
         if (before == null || before.offset() != offset || offset >= endOffset) {

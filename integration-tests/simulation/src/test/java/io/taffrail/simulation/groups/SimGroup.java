@@ -7,7 +7,7 @@ import io.taffrail.broker.coordinator.StoredGroups;
 import io.taffrail.broker.coordinator.decide.BuggyRules;
 import io.taffrail.broker.coordinator.decide.CoordinatorRules;
 import io.taffrail.broker.coordinator.decide.GroupBug;
-import io.taffrail.broker.coordinator.state.Claim;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
 import io.taffrail.broker.coordinator.state.GroupTimeouts;
 import io.taffrail.broker.coordinator.state.PartitionId;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -139,7 +139,7 @@ public final class SimGroup {
         Map<String, Integer> shares = new HashMap<>();
         members.forEach(member -> member.joinedAs().ifPresent(id -> shares.put(id, 0)));
         for (PartitionEntry entry : partitions()) {
-            Claim claim =
+            GroupPartitionEntry claim =
                     invariants.claims().get(new PartitionId(entry.topicId(), entry.partition()));
             long end = cluster.invariants().committedEnd(entry.topicId(), entry.partition());
             if (claim == null

@@ -3,7 +3,7 @@ package io.taffrail.simulation.planted;
 
 import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.WireFormat;
-import io.taffrail.api.Parts;
+import io.taffrail.api.MessageParts;
 import io.taffrail.api.ReceivedMessage;
 import io.taffrail.api.internal.v1.ReplicateResponse;
 import io.taffrail.model.batch.RecordBatchLayout;
@@ -49,7 +49,7 @@ public final class NamelessEntries implements UnaryOperator<byte[]> {
         ByteArrayOutputStream merged = new ByteArrayOutputStream();
         try {
             for (ReceivedMessage part : parts) {
-                Parts.writePrefix(part.bytes().size(), merged);
+                MessageParts.writePrefix(part.bytes().size(), merged);
                 merged.write(apply(part.bytes().toByteArray()));
             }
         } catch (IOException e) {

@@ -2,8 +2,8 @@
 package io.taffrail.simulation.planted;
 
 import io.taffrail.api.v1.FetchResponse;
-import io.taffrail.broker.replication.decide.ReplicaRules;
-import io.taffrail.broker.state.metadata.ImageRule;
+import io.taffrail.broker.replication.decide.ReplicaStateFactory;
+import io.taffrail.broker.state.metadata.MetadataImageRule;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.simulation.raft.Decisions;
 import java.io.IOException;
@@ -71,7 +71,7 @@ public enum PlantedBug {
     TORN_TAIL_TAKEN_FOR_HARMLESS;
 
     /** Returns the rules of leaders and followers. */
-    public ReplicaRules rules() {
+    public ReplicaStateFactory rules() {
         return switch (this) {
             case STALE_ACKNOWLEDGEMENT -> rememberingAcknowledgements();
             case ISR_RACES_WITH_MIN_ISR ->
@@ -93,11 +93,11 @@ public enum PlantedBug {
                     WrongRules.ofFollowers(WrongFollowerState::cutsWhatIsCommitted);
             case FOLLOWER_SERVES_UNCOMMITTED ->
                     WrongRules.ofFollowers(WrongFollowerState::servesItsWholeLog);
-            default -> ReplicaRules.PROTOCOL;
+            default -> ReplicaStateFactory.PROTOCOL;
         };
     }
 
-    private static ReplicaRules rememberingAcknowledgements() {
+    private static ReplicaStateFactory rememberingAcknowledgements() {
         Map<WrongLeaderState.Acknowledger, Long> memory = new HashMap<>();
         return WrongRules.ofLeaders(
                 start -> WrongLeaderState.remembersAcknowledgements(start, memory));
@@ -129,10 +129,10 @@ public enum PlantedBug {
     }
 
     /** Returns the rule by which brokers accept metadata images. */
-    public ImageRule images() {
+    public MetadataImageRule images() {
         return this == STRAYS_OF_AN_OLD_IMAGE_DELETED
                 ? (image, registered) -> true
-                : ImageRule.PROTOCOL;
+                : MetadataImageRule.PROTOCOL;
     }
 
     /** Returns the disk as the broker sees it. */

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.planted;
 
-import io.taffrail.controller.decide.Command;
-import io.taffrail.controller.decide.Command.AlterPartition;
-import io.taffrail.controller.decide.Command.IsrMember;
-import io.taffrail.controller.decide.Command.Proposal;
+import io.taffrail.controller.decide.CommandResult;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.decide.Decision;
+import io.taffrail.controller.decide.MetadataCommand;
+import io.taffrail.controller.decide.MetadataCommand.AlterPartition;
+import io.taffrail.controller.decide.MetadataCommand.IsrMember;
+import io.taffrail.controller.decide.MetadataCommand.Proposal;
 import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MetadataVersion;
@@ -23,12 +23,13 @@ final class WrongDecisions {
     private WrongDecisions() {}
 
     /** Accepts new ISR members as if each proposal named their present processes. */
-    static Decision ignoringBrokerEpochs(
-            ControllerState state, Command command, MetadataVersion at, long timeMs) {
+    static CommandResult ignoringBrokerEpochs(
+            ControllerState state, MetadataCommand command, MetadataVersion at, long timeMs) {
         return state.decide(believed(command, proposal -> ofNow(state, proposal)), at, timeMs);
     }
 
-    private static Command believed(Command command, UnaryOperator<Proposal> belief) {
+    private static MetadataCommand believed(
+            MetadataCommand command, UnaryOperator<Proposal> belief) {
         return command instanceof AlterPartition alter
                 ? new AlterPartition(
                         alter.brokerId(),
@@ -63,8 +64,8 @@ final class WrongDecisions {
     }
 
     /** Accepts proposals that are based on an old state of the partition. */
-    static Decision ignoringPartitionEpochs(
-            ControllerState state, Command command, MetadataVersion at, long timeMs) {
+    static CommandResult ignoringPartitionEpochs(
+            ControllerState state, MetadataCommand command, MetadataVersion at, long timeMs) {
         return state.decide(believed(command, proposal -> renewed(state, proposal)), at, timeMs);
     }
 
@@ -85,8 +86,8 @@ final class WrongDecisions {
     }
 
     /** Accepts proposals of former leaders. */
-    static Decision ignoringLeaderEpochs(
-            ControllerState state, Command command, MetadataVersion at, long timeMs) {
+    static CommandResult ignoringLeaderEpochs(
+            ControllerState state, MetadataCommand command, MetadataVersion at, long timeMs) {
         if (!(command instanceof AlterPartition alter)) {
             return state.decide(command, at, timeMs);
         }
@@ -102,9 +103,9 @@ final class WrongDecisions {
                                         led(now.get(), alter.brokerId(), proposal)));
             }
         }
-        Decision decision =
+        CommandResult decision =
                 new ControllerState(believed, state.ledger()).decide(command, at, timeMs);
-        return new Decision(
+        return new CommandResult(
                 decision.changes().stream().map(change -> later(change, state)).toList(),
                 decision.ledger(),
                 decision.reply());

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.planted;
 
-import io.taffrail.broker.replication.decide.FollowerOpen;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
 import io.taffrail.broker.replication.decide.IsrProposal;
 import io.taffrail.broker.replication.decide.LeaderState;
 import io.taffrail.broker.replication.decide.LeadershipStart;
+import io.taffrail.broker.replication.decide.LogRemovals;
 import io.taffrail.broker.replication.decide.ProposalAnswer;
-import io.taffrail.broker.replication.decide.Removals;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.util.Collection;
@@ -126,7 +126,7 @@ class WrongLeaderState extends LeaderState {
             }
 
             @Override
-            public boolean isOvertaken(FollowerOpen open, Removals here) {
+            public boolean isOvertaken(FollowerOpenRequest open, LogRemovals here) {
                 return open.logEndOffset() < here.logStartOffset();
             }
         };

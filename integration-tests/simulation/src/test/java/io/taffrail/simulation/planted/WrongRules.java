@@ -4,7 +4,7 @@ package io.taffrail.simulation.planted;
 import io.taffrail.broker.replication.decide.FollowerState;
 import io.taffrail.broker.replication.decide.LeaderState;
 import io.taffrail.broker.replication.decide.LeadershipStart;
-import io.taffrail.broker.replication.decide.ReplicaRules;
+import io.taffrail.broker.replication.decide.ReplicaStateFactory;
 import java.util.function.BiFunction;
 import java.util.function.Function;
 
@@ -12,7 +12,7 @@ import java.util.function.Function;
 public record WrongRules(
         Function<LeadershipStart, LeaderState> leaders,
         BiFunction<Integer, Integer, FollowerState> followers)
-        implements ReplicaRules {
+        implements ReplicaStateFactory {
     public static WrongRules ofLeaders(Function<LeadershipStart, LeaderState> leaders) {
         return new WrongRules(leaders, FollowerState::new);
     }

@@ -34,7 +34,7 @@ import io.taffrail.api.v1.QueueSettings;
 import io.taffrail.api.v1.ResetQueueRequest;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.backups.take.BackupPlan;
-import io.taffrail.broker.groups.service.GroupFigures;
+import io.taffrail.broker.groups.service.GroupMetricsSource;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
 import io.taffrail.logstore.files.LogFile;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -449,7 +449,7 @@ final class HoldScenarioTest {
         return fleet.brokers().stream()
                 .flatMap(each -> each.broker().stream())
                 .flatMap(broker -> broker.groupFigures().latest().retentionUsed().stream())
-                .mapToDouble(GroupFigures.RetentionUsed::ratio)
+                .mapToDouble(GroupMetricsSource.RetentionUsed::ratio)
                 .max()
                 .orElse(0);
     }

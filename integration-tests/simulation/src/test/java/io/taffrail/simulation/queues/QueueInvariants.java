@@ -4,7 +4,7 @@ package io.taffrail.simulation.queues;
 import com.google.common.collect.Comparators;
 import io.taffrail.api.v1.ConsumedRecord;
 import io.taffrail.api.v1.Task;
-import io.taffrail.broker.queues.decide.Grant;
+import io.taffrail.broker.queues.decide.TaskGrant;
 import io.taffrail.broker.queues.service.TaskGrants;
 import io.taffrail.simulation.RecordForm;
 import io.taffrail.simulation.SimCluster;
@@ -39,22 +39,22 @@ public final class QueueInvariants {
 
     /** What the workers have seen of one record. */
     private static final class Attempts {
-        private Grant newest = Grant.NONE;
-        private Grant first = Grant.NONE; // that a worker has seen
+        private TaskGrant newest = TaskGrant.NONE;
+        private TaskGrant first = TaskGrant.NONE; // that a worker has seen
         private SimWorker holder; // of the newest grant; null before the first delivery
         private Optional<Outcome> outcome = Optional.empty(); // of the newest grant
         private int failures;
         private boolean rejected;
-        private Grant newestDone = Grant.NONE;
+        private TaskGrant newestDone = TaskGrant.NONE;
 
         /** Value of {@code newestDone} when the first success was confirmed. */
-        private Optional<Grant> confirmed = Optional.empty();
+        private Optional<TaskGrant> confirmed = Optional.empty();
 
         /** End of the partition at that time. Later records are dealt after the success. */
         private long endAtConfirmation;
 
         boolean hasSucceeded() {
-            return newestDone.isAfter(Grant.NONE);
+            return newestDone.isAfter(TaskGrant.NONE);
         }
     }
 
@@ -65,7 +65,7 @@ public final class QueueInvariants {
     private final Map<Place, String> wrongUnlessDead = new LinkedHashMap<>();
     private final Set<Place> dead = new HashSet<>();
     private final Set<QueueEffect> effects = EnumSet.noneOf(QueueEffect.class);
-    private final Map<Place, Grant> afterConfirmation = new LinkedHashMap<>();
+    private final Map<Place, TaskGrant> afterConfirmation = new LinkedHashMap<>();
     private boolean leasesLast;
     private boolean violated;
 
@@ -98,7 +98,7 @@ public final class QueueInvariants {
         return new Place(task.getPartition(), task.getRecord().getOffset());
     }
 
-    private static Grant grantOf(Task task) {
+    private static TaskGrant grantOf(Task task) {
         return TaskGrants.of(SimQueue.NAME, task.getId());
     }
 
@@ -111,7 +111,7 @@ public final class QueueInvariants {
     void delivered(SimWorker worker, Task task) {
         Place place = placeOf(task);
         Attempts attempts = attemptsAt(place);
-        Grant grant = grantOf(task);
+        TaskGrant grant = grantOf(task);
         cluster.clients().history().delivered(task.getRecord().getValue().toStringUtf8(), place);
         if (!ids.add(task.getId())) {
             violated(
@@ -124,7 +124,7 @@ public final class QueueInvariants {
         if (attempts.confirmed.filter(grant::isAfter).isPresent()) {
             afterConfirmation.merge(place, grant, Comparators::max);
         }
-        if (attempts.first.equals(Grant.NONE)) {
+        if (attempts.first.equals(TaskGrant.NONE)) {
             attempts.first = grant;
         }
         if (ordered) {
@@ -146,7 +146,7 @@ public final class QueueInvariants {
      * attempt, whose delivery may be on its way (Q5). Its grant is then below those of all records
      * that came after the success, except the first, whose grant may have been reserved (Q17).
      */
-    private void checkRepetition(Place place, Grant grant) {
+    private void checkRepetition(Place place, TaskGrant grant) {
         long end = attemptsAt(place).endAtConfirmation;
         boolean isDealtLater =
                 records.entrySet().stream()
@@ -154,7 +154,7 @@ public final class QueueInvariants {
                                 each.getKey().partition() == place.partition()
                                         && each.getKey().offset() > end)
                         .map(each -> each.getValue().first)
-                        .anyMatch(first -> first.isAfter(Grant.NONE) && grant.isAfter(first));
+                        .anyMatch(first -> first.isAfter(TaskGrant.NONE) && grant.isAfter(first));
         if (leasesLast || isDealtLater) {
             wrongUnlessDead.putIfAbsent(
                     place,
@@ -184,7 +184,7 @@ public final class QueueInvariants {
         }
     }
 
-    private void noteWhyAgain(Attempts before, Grant grant) {
+    private void noteWhyAgain(Attempts before, TaskGrant grant) {
         if (before.holder == null) {
             return;
         }
@@ -203,7 +203,7 @@ public final class QueueInvariants {
     /** Called when a worker has ended an attempt, before it reports the outcome. */
     void ended(Task task, Outcome outcome) {
         Attempts attempts = attemptsAt(placeOf(task));
-        Grant grant = grantOf(task);
+        TaskGrant grant = grantOf(task);
         if (grant.equals(attempts.newest)) {
             attempts.outcome = Optional.of(outcome);
         }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.raft;
 
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.simulation.network.SimHost;
@@ -23,7 +23,7 @@ public final class SimRaft {
     private final SimNetwork network;
     private String clusterId;
     private final Decisions decisions;
-    private Predicate<Command> withheld = command -> false;
+    private Predicate<MetadataCommand> withheld = command -> false;
     private final Map<Integer, SimHost> hosts = new TreeMap<>();
     private final Map<Integer, DirectoryId> directories = new TreeMap<>();
     private final Map<Integer, SimRaftMember> members = new TreeMap<>();
@@ -55,11 +55,11 @@ public final class SimRaft {
     }
 
     /** Refuses the commands for which {@code test} is true, before they enter the log. */
-    public void withhold(Predicate<Command> test) {
+    public void withhold(Predicate<MetadataCommand> test) {
         withheld = test;
     }
 
-    boolean withholds(Command command) {
+    boolean withholds(MetadataCommand command) {
         return withheld.test(command);
     }
 

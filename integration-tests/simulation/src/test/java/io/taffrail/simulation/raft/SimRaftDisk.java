@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.raft;
 
-import io.taffrail.controller.decide.Command;
 import io.taffrail.controller.decide.ControllerState;
+import io.taffrail.controller.decide.MetadataCommand;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -11,7 +11,7 @@ import java.util.OptionalInt;
 /** State that a member keeps over restarts. Everything is durable at once. Entries count from 1. */
 public final class SimRaftDisk {
     /** Entry of the log. A leader's first entry has no command and changes nothing. */
-    record Entry(long term, Optional<Command> command, long timeMs) {}
+    record Entry(long term, Optional<MetadataCommand> command, long timeMs) {}
 
     private final List<Entry> entries = new ArrayList<>(); // entries after the snapshot
     private long term;

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.raft;
 
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.CommandResult;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.decide.Decision;
-import io.taffrail.controller.quorum.Applied;
+import io.taffrail.controller.decide.MetadataCommand;
+import io.taffrail.controller.quorum.AppliedCommand;
 import io.taffrail.controller.quorum.NotActiveException;
-import io.taffrail.controller.quorum.PeerName;
 import io.taffrail.controller.quorum.Quorum;
 import io.taffrail.controller.quorum.QuorumEvents;
 import io.taffrail.controller.quorum.QuorumMember;
+import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.testsupport.SimulatedExecutor;
@@ -41,7 +41,8 @@ public final class SimRaftMember implements Quorum {
     private final SimulatedScheduler scheduler;
     private final SimulatedExecutor thread;
     private final QuorumEvents events;
-    private final Map<Long, CompletableFuture<Applied>> pending = new TreeMap<>(); // by index
+    private final Map<Long, CompletableFuture<AppliedCommand>> pending =
+            new TreeMap<>(); // by index
     private final SimRaftLead lead;
     private ControllerState state;
     private OptionalInt leader = OptionalInt.empty();
@@ -133,7 +134,7 @@ public final class SimRaftMember implements Quorum {
             leads = false;
             ready = false;
             heard();
-            List<CompletableFuture<Applied>> lost = new ArrayList<>(pending.values());
+            List<CompletableFuture<AppliedCommand>> lost = new ArrayList<>(pending.values());
             pending.clear();
             lost.forEach(each -> each.completeExceptionally(notActive()));
             events.notLeader();
@@ -280,30 +281,30 @@ public final class SimRaftMember implements Quorum {
     }
 
     private void apply(SimRaftDisk.Entry entry, MetadataVersion version) {
-        CompletableFuture<Applied> waiting = pending.remove(version.index());
+        CompletableFuture<AppliedCommand> waiting = pending.remove(version.index());
         if (entry.command().isEmpty()) {
             state = state.at(version);
             events.applied(List.of(), state);
             return;
         }
-        Decision decision =
+        CommandResult decision =
                 group.decisions().decide(state, entry.command().get(), version, entry.timeMs());
         state = state.after(decision, version);
         events.applied(decision.changes(), state);
         if (waiting != null) {
-            waiting.complete(new Applied(version, decision, state));
+            waiting.complete(new AppliedCommand(version, decision, state));
         }
     }
 
     // What the services see
 
     @Override
-    public CompletableFuture<Applied> submit(Command command, long timeMs) {
+    public CompletableFuture<AppliedCommand> submit(MetadataCommand command, long timeMs) {
         if (!leads || group.withholds(command)) {
             return CompletableFuture.failedFuture(notActive());
         }
         disk.append(new SimRaftDisk.Entry(disk.term(), Optional.of(command), timeMs));
-        CompletableFuture<Applied> applied = new CompletableFuture<>();
+        CompletableFuture<AppliedCommand> applied = new CompletableFuture<>();
         pending.put(disk.lastIndex(), applied);
         thread.execute(() -> {
             if (leads) {
@@ -389,7 +390,7 @@ public final class SimRaftMember implements Quorum {
     private QuorumMember member(int node, long matchIndex, OptionalLong sinceContactMs) {
         String address = group.apiAddress(node).orElseThrow().toString();
         return new QuorumMember(
-                new PeerName(node, group.directoryId(node)),
+                new RaftPeerName(node, group.directoryId(node)),
                 address,
                 address,
                 true,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.tiers;
 
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import java.io.IOException;
@@ -17,7 +17,7 @@ class ForwardingStore implements ObjectStore {
         this.target = target;
     }
 
-    static byte[] bytesOf(Content content) throws StoreException {
+    static byte[] bytesOf(ObjectContent content) throws StoreException {
         try (InputStream source = content.open()) {
             return source.readAllBytes();
         } catch (IOException e) {
@@ -26,7 +26,7 @@ class ForwardingStore implements ObjectStore {
     }
 
     @Override
-    public void put(String key, Content content) throws StoreException {
+    public void put(String key, ObjectContent content) throws StoreException {
         target.put(key, content);
     }
 

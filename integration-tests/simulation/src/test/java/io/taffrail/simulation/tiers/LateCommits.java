@@ -2,7 +2,7 @@
 package io.taffrail.simulation.tiers;
 
 import com.google.common.collect.Lists;
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.controller.decide.TierRequest;
 import io.taffrail.simulation.SimCluster;
 import java.time.Duration;
@@ -14,8 +14,8 @@ public final class LateCommits {
     private static final int RECENT = 8;
 
     private final SimCluster cluster;
-    private final List<Command> held = new ArrayList<>();
-    private final List<Command> recent = new ArrayList<>();
+    private final List<MetadataCommand> held = new ArrayList<>();
+    private final List<MetadataCommand> recent = new ArrayList<>();
     private int holds;
     private boolean submits;
 
@@ -41,7 +41,7 @@ public final class LateCommits {
     }
 
     /** Returns whether a broker's command is kept for later. */
-    public boolean keeps(Command command) {
+    public boolean keeps(MetadataCommand command) {
         if (submits || !hasManifest(command)) {
             return false;
         }
@@ -50,8 +50,8 @@ public final class LateCommits {
         return holds > 0 && held.add(command);
     }
 
-    private static boolean hasManifest(Command command) {
-        return command instanceof Command.ChangeTiers tiers
+    private static boolean hasManifest(MetadataCommand command) {
+        return command instanceof MetadataCommand.ChangeTiers tiers
                 && tiers.request() instanceof TierRequest.Commit commits
                 && commits.commits().stream().anyMatch(commit -> commit.uploaded().isPresent());
     }
@@ -62,7 +62,7 @@ public final class LateCommits {
         Lists.reverse(List.copyOf(recent)).forEach(this::submit);
     }
 
-    private void submit(Command command) {
+    private void submit(MetadataCommand command) {
         submits = true;
         cluster.controllers().stream()
                 .filter(each -> each.active() && !each.isPaused())

@@ -2,7 +2,7 @@
 package io.taffrail.simulation.tiers;
 
 import io.taffrail.testsupport.SimulatedStore;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.StoreException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
@@ -119,7 +119,7 @@ public final class SimBucket extends ForwardingStore {
         int count = store.finishLatePuts();
         for (Map.Entry<String, byte[]> held : heldPuts) {
             try {
-                store.put(held.getKey(), Content.of(held.getValue()));
+                store.put(held.getKey(), ObjectContent.of(held.getValue()));
                 count++;
             } catch (StoreException e) {
                 // It is lost, like any other PUT that fails.
@@ -150,7 +150,7 @@ public final class SimBucket extends ForwardingStore {
     }
 
     @Override
-    public void put(String key, Content content) throws StoreException {
+    public void put(String key, ObjectContent content) throws StoreException {
         if (isDropped.test(key)) {
             return;
         }

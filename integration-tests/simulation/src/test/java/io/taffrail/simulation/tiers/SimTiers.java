@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.tiers;
 
-import io.taffrail.broker.replication.tier.TierPlan;
-import io.taffrail.controller.decide.Decision;
+import io.taffrail.broker.replication.tier.TieredPartitionDecisions;
+import io.taffrail.controller.decide.CommandResult;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
-import io.taffrail.model.tier.Tiers;
+import io.taffrail.model.tier.TieredStorageMetadata;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimChance;
 import io.taffrail.simulation.SimCluster;
@@ -13,7 +13,7 @@ import io.taffrail.simulation.SimDoor;
 import io.taffrail.simulation.raft.Decisions;
 import io.taffrail.testsupport.SimulatedStore;
 import io.taffrail.tier.format.ObjectKey;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import java.nio.ByteBuffer;
@@ -75,7 +75,7 @@ public final class SimTiers {
         return effects;
     }
 
-    public TierPlan plan() {
+    public TieredPartitionDecisions plan() {
         return bug.plan();
     }
 
@@ -83,7 +83,7 @@ public final class SimTiers {
     public Decisions decisions() {
         Decisions decisions = bug.decisions();
         return (state, command, at, timeMs) -> {
-            Decision decision = decisions.decide(state, command, at, timeMs);
+            CommandResult decision = decisions.decide(state, command, at, timeMs);
             invariants.onDecision(state, command, decision, at);
             return decision;
         };
@@ -93,7 +93,7 @@ public final class SimTiers {
     public ObjectStore storeOf(SimBroker broker) {
         return new ForwardingStore(bug.ofBroker(shared, cluster, broker)) {
             @Override
-            public void put(String key, Content content) throws StoreException {
+            public void put(String key, ObjectContent content) throws StoreException {
                 requireAlive(broker);
                 if (ObjectKey.parse(key).filter(invariants::isOvertaken).isPresent()) {
                     bucket.noteLate(key);
@@ -132,7 +132,7 @@ public final class SimTiers {
     Optional<PartitionEntry> partitionOf(ObjectKey key) {
         MetadataImage image = cluster.image();
         return image.tiers().topics().values().stream()
-                .map(Tiers.Topic::tier)
+                .map(TieredStorageMetadata.Topic::tier)
                 .filter(tier -> tier.tierId().equals(key.name().tierId()))
                 .findFirst()
                 .flatMap(tier -> image.partition(tier.topicId(), key.partition()));

@@ -5,9 +5,9 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.ListOffsetsResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.OffsetResult;
-import io.taffrail.broker.replication.tier.TierPlan;
-import io.taffrail.controller.decide.Command;
+import io.taffrail.broker.replication.tier.TieredPartitionDecisions;
 import io.taffrail.controller.decide.ControllerState;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.controller.decide.TierRequest;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -68,7 +68,7 @@ enum TierBug {
     /** S16: a recovered topic keeps its tier and the old states. */
     TIER_ID_KEPT;
 
-    TierPlan plan() {
+    TieredPartitionDecisions plan() {
         return new WrongTierPlan(this);
     }
 
@@ -82,14 +82,16 @@ enum TierBug {
 
     private static Decisions believing(BiFunction<MetadataImage, TierCommit, TierCommit> belief) {
         return (state, command, at, timeMs) -> {
-            if (command instanceof Command.ChangeTiers tiers
+            if (command instanceof MetadataCommand.ChangeTiers tiers
                     && tiers.request() instanceof TierRequest.Commit commits) {
                 List<TierCommit> believed =
                         commits.commits().stream()
                                 .map(commit -> belief.apply(state.image(), commit))
                                 .toList();
                 return state.decide(
-                        new Command.ChangeTiers(new TierRequest.Commit(believed)), at, timeMs);
+                        new MetadataCommand.ChangeTiers(new TierRequest.Commit(believed)),
+                        at,
+                        timeMs);
             }
             return state.decide(command, at, timeMs);
         };

@@ -12,9 +12,9 @@ import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.controller.decide.RecoveryDecision;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.recovery.RecoveryRequest;
-import io.taffrail.model.recovery.Survivor;
+import io.taffrail.model.recovery.SurvivingNodeReport;
 import io.taffrail.model.tier.TierId;
-import io.taffrail.model.tier.Tiers;
+import io.taffrail.model.tier.TieredStorageMetadata;
 import io.taffrail.simulation.RecordForm;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimCluster;
@@ -243,7 +243,7 @@ public final class TierEnding {
         requireSwept();
         cluster.runFor(Duration.ofSeconds(2));
         tiers.bucket().heal();
-        stepClocks(Tiers.RETIREMENT.plusHours(3));
+        stepClocks(TieredStorageMetadata.RETIREMENT.plusHours(3));
         await("the tiers are forgotten", () -> cluster.image().tiers().retired().isEmpty());
         requireSwept();
         tiers.count(TierEffect.TIER_EMPTIED);
@@ -357,7 +357,7 @@ public final class TierEnding {
     /** Replaces the cluster by one that is recovered from this state. */
     public void startRecovered(ControllerState old) throws IOException {
         stopAllNodes();
-        List<Survivor> survivors = new ArrayList<>();
+        List<SurvivingNodeReport> survivors = new ArrayList<>();
         survivors.add(cluster.controllers().get(0).report(cluster.clusterId(), old.image()));
         for (SimBroker broker : cluster.brokers()) {
             try (StoppedDirectory directory = broker.stoppedDirectory()) {

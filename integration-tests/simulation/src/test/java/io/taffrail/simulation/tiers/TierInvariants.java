@@ -3,9 +3,9 @@ package io.taffrail.simulation.tiers;
 
 import io.taffrail.api.TierTranslator;
 import io.taffrail.api.internal.v1.TierManifest;
-import io.taffrail.controller.decide.Command;
+import io.taffrail.controller.decide.CommandResult;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.decide.Decision;
+import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.controller.decide.TierRequest;
 import io.taffrail.logstore.LogExport;
 import io.taffrail.logstore.PartitionLog;
@@ -16,11 +16,11 @@ import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.tier.FormerTier;
+import io.taffrail.model.tier.ManifestPointer;
 import io.taffrail.model.tier.TierChange;
 import io.taffrail.model.tier.TierId;
 import io.taffrail.model.tier.TierState;
-import io.taffrail.model.tier.Tiers;
-import io.taffrail.model.tier.Uploaded;
+import io.taffrail.model.tier.TieredStorageMetadata;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimCluster;
 import io.taffrail.simulation.SimHistory;
@@ -111,14 +111,18 @@ final class TierInvariants implements SimBucket.Listener {
     }
 
     /** Checks a decision, when the first controller makes it. */
-    void onDecision(ControllerState state, Command command, Decision decision, MetadataVersion at) {
+    void onDecision(
+            ControllerState state,
+            MetadataCommand command,
+            CommandResult decision,
+            MetadataVersion at) {
         if (at.index() <= decidedIndex) {
             return;
         }
         decidedIndex = at.index();
         moveTo(state.after(decision, at).image());
         boolean restores =
-                command instanceof Command.ChangeTiers tiers
+                command instanceof MetadataCommand.ChangeTiers tiers
                         && tiers.request() instanceof TierRequest.Restore;
         for (MetadataChange change : decision.changes()) {
             if (change instanceof MetadataChange.TierChanged tier
@@ -178,7 +182,7 @@ final class TierInvariants implements SimBucket.Listener {
     }
 
     private Optional<BucketContents.Restorable> committed(PartitionEntry entry) {
-        Optional<Uploaded> pointer = stateOf(entry).uploaded();
+        Optional<ManifestPointer> pointer = stateOf(entry).uploaded();
         try {
             SimulatedStore store = store();
             return pointer.isEmpty()
@@ -381,7 +385,7 @@ final class TierInvariants implements SimBucket.Listener {
         partitions()
                 .forEach(entry -> committed(entry).ifPresent(found -> needed.addAll(found.keys())));
         Set<TierId> onlyRead = new HashSet<>();
-        for (Tiers.Topic topic : image.tiers().topics().values()) {
+        for (TieredStorageMetadata.Topic topic : image.tiers().topics().values()) {
             topic.tier().former().stream()
                     .map(FormerTier::tierId)
                     .filter(id -> !topic.tier().owned().contains(id))

@@ -12,7 +12,7 @@ import io.taffrail.simulation.SimHistory;
 import io.taffrail.simulation.SimNode;
 import io.taffrail.simulation.SimOptions;
 import io.taffrail.simulation.SimProducer;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.List;
@@ -110,7 +110,7 @@ final class TierLatePutsTest {
     void aKeptTierWithoutALatePutIsGarbage() throws IOException {
         String key = data().get(0);
         deleteTopic();
-        bucket.put(key, Content.of(new byte[1]));
+        bucket.put(key, ObjectContent.of(new byte[1]));
 
         requireNoGarbage();
 

@@ -5,9 +5,9 @@ import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.tier.ObjectName;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimCluster;
-import io.taffrail.tier.format.Manifests;
+import io.taffrail.tier.format.ManifestFormat;
 import io.taffrail.tier.format.ObjectKey;
-import io.taffrail.tier.store.Content;
+import io.taffrail.tier.store.ObjectContent;
 import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import java.io.IOException;
@@ -36,14 +36,14 @@ final class WrongStores {
         Map<String, byte[]> held = new TreeMap<>();
         return new ForwardingStore(store) {
             @Override
-            public void put(String key, Content content) throws StoreException {
+            public void put(String key, ObjectContent content) throws StoreException {
                 if (parse(key, ObjectKey.Kind.DATA).isPresent()) {
                     held.put(key, bytesOf(content));
                     return;
                 }
                 super.put(key, content);
                 for (String data : List.copyOf(held.keySet())) {
-                    super.put(data, Content.of(held.remove(data)));
+                    super.put(data, ObjectContent.of(held.remove(data)));
                 }
             }
 
@@ -60,7 +60,7 @@ final class WrongStores {
     static ObjectStore ignoringEpochs(SimBucket bucket) {
         return new ForwardingStore(bucket) {
             @Override
-            public void put(String key, Content content) throws StoreException {
+            public void put(String key, ObjectContent content) throws StoreException {
                 super.put(key, content);
                 for (String other : bucket.keys()) {
                     if (!other.equals(key) && withoutEpoch(other).equals(withoutEpoch(key))) {
@@ -81,7 +81,7 @@ final class WrongStores {
     static ObjectStore deletingUploaded(ObjectStore store, SimCluster cluster, SimBroker broker) {
         return new ForwardingStore(store) {
             @Override
-            public void put(String key, Content content) throws StoreException {
+            public void put(String key, ObjectContent content) throws StoreException {
                 super.put(key, content);
                 Optional<PartitionLog> log =
                         parse(key, ObjectKey.Kind.MANIFEST)
@@ -90,7 +90,7 @@ final class WrongStores {
                 try {
                     if (log.isPresent()) {
                         long end =
-                                Manifests.decode(ByteBuffer.wrap(bytesOf(content)))
+                                ManifestFormat.decode(ByteBuffer.wrap(bytesOf(content)))
                                         .orElseThrow()
                                         .getEnd()
                                         .getOffset();

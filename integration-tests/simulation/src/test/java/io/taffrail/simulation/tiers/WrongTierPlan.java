@@ -2,7 +2,7 @@
 package io.taffrail.simulation.tiers;
 
 import io.taffrail.api.internal.v1.TierManifest;
-import io.taffrail.broker.replication.tier.TierPlan;
+import io.taffrail.broker.replication.tier.TieredPartitionDecisions;
 import io.taffrail.logstore.LogExport.SegmentFacts;
 import io.taffrail.logstore.RetentionRule;
 import io.taffrail.logstore.transaction.SnapshotRanges;
@@ -19,7 +19,7 @@ import java.util.OptionalLong;
 import java.util.function.LongFunction;
 
 /** Decisions about tiers with one planted bug. They are right if the bug is planted elsewhere. */
-final class WrongTierPlan extends TierPlan {
+final class WrongTierPlan extends TieredPartitionDecisions {
     private final TierBug bug;
 
     WrongTierPlan(TierBug bug) {
@@ -80,7 +80,7 @@ final class WrongTierPlan extends TierPlan {
 
     @Override
     public Optional<OffsetAndEpoch> endOfEpoch(
-            TierState state, TierPlan.ManifestSource manifest, int epoch)
+            TierState state, TieredPartitionDecisions.ManifestSource manifest, int epoch)
             throws NotLoadedException {
         return bug == TierBug.LOCAL_EPOCHS_ONLY
                 ? Optional.empty()

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.transactions;
 
-import io.taffrail.broker.coordinator.state.Claim;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorResult;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Decision;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
 import io.taffrail.broker.coordinator.state.GroupRecord;
 import io.taffrail.broker.coordinator.state.GroupTable;
-import io.taffrail.broker.coordinator.state.Move;
-import io.taffrail.broker.coordinator.state.Progress;
+import io.taffrail.broker.coordinator.state.TransactionOffset;
 import io.taffrail.broker.coordinator.state.WriterEntry;
-import io.taffrail.broker.coordinator.state.WriterTerms;
+import io.taffrail.broker.coordinator.state.WriterOptions;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -26,12 +26,12 @@ final class BuggyDecisions {
         this.world = world;
     }
 
-    Decision decide(
+    CoordinatorResult decide(
             CoordinatorState state,
-            Event event,
-            BiFunction<CoordinatorState, Event, Decision> real) {
-        Decision decision = real.apply(misled(state, event), misunderstood(state, event));
-        if (event instanceof Event.Resolve) {
+            CoordinatorEvent event,
+            BiFunction<CoordinatorState, CoordinatorEvent, CoordinatorResult> real) {
+        CoordinatorResult decision = real.apply(misled(state, event), misunderstood(state, event));
+        if (event instanceof CoordinatorEvent.Resolve) {
             boolean tombstones = world.has(TransactionBug.UNKNOWN_WITHOUT_WRITE);
             if (tombstones || world.has(TransactionBug.TIMEOUT_WITHOUT_CLOSE)) {
                 return writing(
@@ -44,7 +44,8 @@ final class BuggyDecisions {
                                 .toList());
             }
         }
-        if (event instanceof Event.Tick && world.has(TransactionBug.FORGET_WITH_SHARES)) {
+        if (event instanceof CoordinatorEvent.Tick
+                && world.has(TransactionBug.FORGET_WITH_SHARES)) {
             List<GroupRecord> records = new ArrayList<>(decision.records());
             state.table()
                     .writers()
@@ -59,8 +60,8 @@ final class BuggyDecisions {
         return decision;
     }
 
-    private CoordinatorState misled(CoordinatorState state, Event event) {
-        if (!(event instanceof Event.Transact transact)
+    private CoordinatorState misled(CoordinatorState state, CoordinatorEvent event) {
+        if (!(event instanceof CoordinatorEvent.Transact transact)
                 || !world.has(TransactionBug.COMMIT_AFTER_CLOSE)) {
             return state;
         }
@@ -83,9 +84,9 @@ final class BuggyDecisions {
                 state.table().apply(new GroupRecord.OfWriter(transact.writerId(), reopened)));
     }
 
-    private Event misunderstood(CoordinatorState state, Event event) {
-        if (event instanceof Event.Transact transact) {
-            return new Event.Transact(
+    private CoordinatorEvent misunderstood(CoordinatorState state, CoordinatorEvent event) {
+        if (event instanceof CoordinatorEvent.Transact transact) {
+            return new CoordinatorEvent.Transact(
                     transact.groupId(),
                     transact.writerId(),
                     number(state, transact),
@@ -95,11 +96,11 @@ final class BuggyDecisions {
                     transact.failure(),
                     transact.principal());
         }
-        if (event instanceof Event.OpenWriter open) {
-            WriterTerms terms = open.terms();
-            return new Event.OpenWriter(
+        if (event instanceof CoordinatorEvent.OpenWriter open) {
+            WriterOptions terms = open.terms();
+            return new CoordinatorEvent.OpenWriter(
                     open.writerId(),
-                    new WriterTerms(
+                    new WriterOptions(
                             terms.groupId(),
                             world.has(TransactionBug.OPEN_DOES_NOT_FENCE) ? "" : terms.name(),
                             world.has(TransactionBug.REPLACES_IGNORED) ? 0 : terms.replaces(),
@@ -108,13 +109,13 @@ final class BuggyDecisions {
                             Optional.empty(),
                             0));
         }
-        return event instanceof Event.MetadataChanged changed
+        return event instanceof CoordinatorEvent.MetadataChanged changed
                         && world.has(TransactionBug.OLD_METADATA_DELETES_SHARES)
-                ? new Event.MetadataChanged(changed.image(), true)
+                ? new CoordinatorEvent.MetadataChanged(changed.image(), true)
                 : event;
     }
 
-    private int number(CoordinatorState state, Event.Transact transact) {
+    private int number(CoordinatorState state, CoordinatorEvent.Transact transact) {
         int next =
                 state.table()
                         .writers()
@@ -127,30 +128,33 @@ final class BuggyDecisions {
         return world.has(TransactionBug.COMMIT_IGNORES_NUMBER) ? next : transact.number();
     }
 
-    private Move misunderstood(CoordinatorState state, Move move) {
-        Progress to = move.to();
+    private TransactionOffset misunderstood(CoordinatorState state, TransactionOffset move) {
+        GroupPartitionPosition to = move.to();
         if (world.has(TransactionBug.NO_GRANT_CHECK)) {
             long grant =
                     state.table()
                             .claim(ModelCluster.GROUP, to.partition())
-                            .map(Claim::grant)
+                            .map(GroupPartitionEntry::grant)
                             .orElse(to.grant());
-            return new Move(
-                    new Progress(to.topic(), to.partition(), grant, to.position(), to.metadata()),
+            return new TransactionOffset(
+                    new GroupPartitionPosition(
+                            to.topic(), to.partition(), grant, to.position(), to.metadata()),
                     move.fromOffset(),
                     move.gapEndOffset());
         }
-        return world.has(TransactionBug.NO_FROM_CHECK) ? new Move(to, 0, Long.MAX_VALUE) : move;
+        return world.has(TransactionBug.NO_FROM_CHECK)
+                ? new TransactionOffset(to, 0, Long.MAX_VALUE)
+                : move;
     }
 
     /** Returns the decision with other records. */
-    private static Decision writing(
-            CoordinatorState before, Decision decision, List<GroupRecord> records) {
+    private static CoordinatorResult writing(
+            CoordinatorState before, CoordinatorResult decision, List<GroupRecord> records) {
         GroupTable table = before.table();
         for (GroupRecord record : records) {
             table = table.apply(record);
         }
-        return new Decision(
+        return new CoordinatorResult(
                 with(decision.next(), table),
                 records,
                 decision.messages(),

@@ -1,24 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.transactions;
 
-import io.taffrail.broker.coordinator.decide.Coordinator;
+import io.taffrail.broker.coordinator.decide.CoordinatorDecisions;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorMemoryBudget;
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
+import io.taffrail.broker.coordinator.state.CoordinatorResult;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Decision;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.DecisionTime;
 import io.taffrail.broker.coordinator.state.GroupLimits;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
 import io.taffrail.broker.coordinator.state.GroupRecord;
 import io.taffrail.broker.coordinator.state.GroupStart;
 import io.taffrail.broker.coordinator.state.GroupTable;
 import io.taffrail.broker.coordinator.state.GroupTimeouts;
-import io.taffrail.broker.coordinator.state.Message;
-import io.taffrail.broker.coordinator.state.Moment;
-import io.taffrail.broker.coordinator.state.Progress;
-import io.taffrail.broker.coordinator.state.Reply;
-import io.taffrail.broker.coordinator.state.Room;
-import io.taffrail.broker.coordinator.state.Share;
-import io.taffrail.broker.coordinator.state.Terms;
+import io.taffrail.broker.coordinator.state.MemberJoinOptions;
+import io.taffrail.broker.coordinator.state.MemberMessage;
+import io.taffrail.broker.coordinator.state.TransactionPart;
 import io.taffrail.broker.coordinator.state.WriterEntry;
-import io.taffrail.broker.coordinator.state.WriterShare;
+import io.taffrail.broker.coordinator.state.WriterTransactionPart;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
@@ -53,7 +53,8 @@ final class ModelCoordinator {
     private static final int TICK_EVERY_MS = 5;
     private static final GroupTimeouts TIMEOUTS =
             new GroupTimeouts(15, 1, 1_000, Duration.ofDays(30).toMillis());
-    private static final Room ROOM = new Room(new GroupLimits(Long.MAX_VALUE), 0, 0, 0);
+    private static final CoordinatorMemoryBudget ROOM =
+            new CoordinatorMemoryBudget(new GroupLimits(Long.MAX_VALUE), 0, 0, 0);
 
     /** Speed of the wall clock: an hour passes in 30 ms, so closed writers are forgotten (T9). */
     private static final long WALL_SPEED = 120_000;
@@ -63,7 +64,8 @@ final class ModelCoordinator {
     private final BuggyDecisions bugs;
     private final List<ModelGroup.Batch> log;
     private final CommitQueue commits = new CommitQueue();
-    private final Map<Long, Consumer<Progress>> members = new TreeMap<>(); // by stream
+    private final Map<Long, Consumer<GroupPartitionPosition>> members =
+            new TreeMap<>(); // by stream
     private CoordinatorState state;
 
     ModelCoordinator(ModelCluster cluster, int epoch, List<ModelGroup.Batch> log) {
@@ -89,16 +91,18 @@ final class ModelCoordinator {
         return next;
     }
 
-    private Moment now() {
+    private DecisionTime now() {
         long wallMs = world.nowMs() * WALL_SPEED;
-        return new Moment(world.nowMs(), wallMs, OptionalLong.of(wallMs));
+        return new DecisionTime(world.nowMs(), wallMs, OptionalLong.of(wallMs));
     }
 
     /** Begins to work. The broker's metadata may be older than the output topic at first. */
     void start() {
         if (world.fault(5)) {
-            decide(new Event.MetadataChanged(OLD_IMAGE, false));
-            world.after(world.between(1, 30), () -> decide(new Event.MetadataChanged(IMAGE, true)));
+            decide(new CoordinatorEvent.MetadataChanged(OLD_IMAGE, false));
+            world.after(
+                    world.between(1, 30),
+                    () -> decide(new CoordinatorEvent.MetadataChanged(IMAGE, true)));
         }
     }
 
@@ -112,7 +116,7 @@ final class ModelCoordinator {
 
     void step() {
         if (world.nowMs() % TICK_EVERY_MS == 0) {
-            decide(new Event.Tick());
+            decide(new CoordinatorEvent.Tick());
         }
         if (world.nowMs() % ModelWorld.ASK_EVERY_MS == 0
                 && !world.has(TransactionBug.NO_RESEND_OF_MARKERS)) {
@@ -124,14 +128,14 @@ final class ModelCoordinator {
     }
 
     /** Adds a member, and removes the others as if their sessions had ended. They do not notice. */
-    void join(String memberId, Consumer<Progress> assigned) {
+    void join(String memberId, Consumer<GroupPartitionPosition> assigned) {
         List.copyOf(members.keySet())
-                .forEach(stream -> decide(new Event.Heard(stream, List.of(), true)));
+                .forEach(stream -> decide(new CoordinatorEvent.Heard(stream, List.of(), true)));
         members.clear();
         long stream = world.newId();
         members.put(stream, assigned);
-        Terms terms =
-                new Terms(
+        MemberJoinOptions terms =
+                new MemberJoinOptions(
                         new TreeSet<>(List.of(ModelCluster.INPUT_TOPIC)),
                         10,
                         10,
@@ -140,22 +144,22 @@ final class ModelCoordinator {
                         "",
                         "",
                         Optional.empty());
-        decide(new Event.Opened(stream, ModelCluster.GROUP, memberId, terms, List.of()));
+        decide(new CoordinatorEvent.Opened(stream, ModelCluster.GROUP, memberId, terms, List.of()));
     }
 
     /** Decides, and replies once the log is committed (G6). */
-    void ask(Event event, Consumer<Reply> reply) {
-        Reply decided = decide(event, Optional.empty());
+    void ask(CoordinatorEvent event, Consumer<CoordinatorReply> reply) {
+        CoordinatorReply decided = decide(event, Optional.empty());
         whenCommitted(() -> reply.accept(decided));
     }
 
     void transact(
             Transaction request,
-            List<Share> shares,
+            List<TransactionPart> shares,
             Optional<LogFailure> failure,
             Consumer<Transaction.Outcome> reply) {
-        Event event =
-                new Event.Transact(
+        CoordinatorEvent event =
+                new CoordinatorEvent.Transact(
                         ModelCluster.GROUP,
                         request.writerId(),
                         request.number(),
@@ -171,8 +175,8 @@ final class ModelCoordinator {
         });
     }
 
-    private Transaction.Outcome outcomeOf(Reply reply) {
-        if (!(reply instanceof Reply.Refused refused)) {
+    private Transaction.Outcome outcomeOf(CoordinatorReply reply) {
+        if (!(reply instanceof CoordinatorReply.Refused refused)) {
             return Transaction.Outcome.COMMITTED;
         }
         LogError error = refused.failure().error();
@@ -183,32 +187,33 @@ final class ModelCoordinator {
         return isAborted ? Transaction.Outcome.ABORTED : Transaction.Outcome.UNKNOWN;
     }
 
-    private void decide(Event event) {
+    private void decide(CoordinatorEvent event) {
         decide(event, Optional.empty());
     }
 
-    private Reply decide(Event event, Optional<Transaction> request) {
+    private CoordinatorReply decide(CoordinatorEvent event, Optional<Transaction> request) {
         CoordinatorState before = state;
-        Decision decision =
+        CoordinatorResult decision =
                 bugs.decide(
                         before,
                         event,
                         (seenState, seenEvent) ->
-                                Coordinator.decide(
+                                CoordinatorDecisions.decide(
                                         seenState, List.of(seenEvent), now(), TIMEOUTS, ROOM));
         state = decision.next();
         Optional<Transaction> committed =
                 request.filter(each -> committedCount(state, each) > committedCount(before, each));
         write(decision.records(), event, committed);
         if (committed.isPresent()) {
-            sendMarkers(committed.get().writerId(), ((Event.Transact) event).shares());
+            sendMarkers(committed.get().writerId(), ((CoordinatorEvent.Transact) event).shares());
         }
         decision.messages().forEach(this::deliver);
-        decision.heartbeats().forEach(stream -> decide(new Event.Heard(stream, List.of(), false)));
+        decision.heartbeats()
+                .forEach(stream -> decide(new CoordinatorEvent.Heard(stream, List.of(), false)));
         decision.queries()
                 .forEach(query ->
                         decide(
-                                new Event.StartsFound(
+                                new CoordinatorEvent.StartsFound(
                                         query,
                                         Map.of(
                                                 0,
@@ -226,7 +231,8 @@ final class ModelCoordinator {
                 .orElse(0);
     }
 
-    private void write(List<GroupRecord> records, Event cause, Optional<Transaction> committed) {
+    private void write(
+            List<GroupRecord> records, CoordinatorEvent cause, Optional<Transaction> committed) {
         if (records.size() > 1
                 && committed.isPresent()
                 && world.has(TransactionBug.SPLIT_DECISION)) {
@@ -239,9 +245,9 @@ final class ModelCoordinator {
         }
     }
 
-    private void deliver(Message message) {
-        Consumer<Progress> member = members.get(message.stream());
-        if (message instanceof Message.Changed changed && member != null) {
+    private void deliver(MemberMessage message) {
+        Consumer<GroupPartitionPosition> member = members.get(message.stream());
+        if (message instanceof MemberMessage.Changed changed && member != null) {
             changed.assigned()
                     .forEach(progress ->
                             commits.whenCommitted(
@@ -259,14 +265,15 @@ final class ModelCoordinator {
                 world.has(TransactionBug.ANSWER_BEFORE_COMMIT) ? 0 : log.size(), action);
     }
 
-    private void sendMarkers(long writerId, List<Share> shares) {
-        shares.forEach(share -> whenCommitted(() -> sendMarker(new WriterShare(writerId, share))));
+    private void sendMarkers(long writerId, List<TransactionPart> shares) {
+        shares.forEach(share ->
+                whenCommitted(() -> sendMarker(new WriterTransactionPart(writerId, share))));
     }
 
-    private void sendMarker(WriterShare marker) {
+    private void sendMarker(WriterTransactionPart marker) {
         ModelPartition partition = cluster.partition(marker.share().partition().partition());
-        world.<WriterShare>request(
+        world.<WriterTransactionPart>request(
                 reply -> partition.at(leader -> leader.mark(marker, () -> reply.accept(marker))),
-                marked -> decide(new Event.Marked(List.of(marked))));
+                marked -> decide(new CoordinatorEvent.Marked(List.of(marked))));
     }
 }

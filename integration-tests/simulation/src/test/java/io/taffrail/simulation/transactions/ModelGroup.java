@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.transactions;
 
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
 import io.taffrail.broker.coordinator.state.GroupRecord;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,7 +24,8 @@ final class ModelGroup {
      * @param cause event that was decided; only the invariants read it
      * @param committed transaction that the batch commits; only the invariants read it
      */
-    record Batch(List<GroupRecord> records, Event cause, Optional<Transaction> committed) {}
+    record Batch(
+            List<GroupRecord> records, CoordinatorEvent cause, Optional<Transaction> committed) {}
 
     ModelGroup(ModelCluster cluster) {
         this.cluster = cluster;

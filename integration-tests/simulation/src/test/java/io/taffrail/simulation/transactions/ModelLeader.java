@@ -2,13 +2,13 @@
 package io.taffrail.simulation.transactions;
 
 import com.google.common.primitives.Ints;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Reply;
-import io.taffrail.broker.coordinator.state.WriterShare;
+import io.taffrail.broker.coordinator.state.WriterTransactionPart;
 import io.taffrail.logstore.AppendResult;
+import io.taffrail.logstore.transaction.OpenTransactionPart;
 import io.taffrail.logstore.transaction.TransactionId;
-import io.taffrail.logstore.transaction.UndecidedShare;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.RecordBatchBuilder;
@@ -111,7 +111,7 @@ final class ModelLeader {
 
     /** Confirms a share (T3). */
     void check(TransactionId id, int count, Consumer<Result> reply) {
-        Optional<UndecidedShare> open =
+        Optional<OpenTransactionPart> open =
                 replica.log()
                         .openTransaction(id)
                         .filter(share ->
@@ -126,15 +126,15 @@ final class ModelLeader {
                 () -> reply.accept(new Result.Confirmed(endingAt(open.get(), count))));
     }
 
-    private static ConfirmedShare endingAt(UndecidedShare open, int count) {
+    private static ConfirmedShare endingAt(OpenTransactionPart open, int count) {
         return new ConfirmedShare(count, open.lastOffset(), open.leaderEpoch());
     }
 
     /** Appends a marker (T7). */
-    void mark(WriterShare marker, Runnable confirmed) {
+    void mark(WriterTransactionPart marker, Runnable confirmed) {
         TransactionId id = new TransactionId(marker.writerId(), marker.share().number());
         ConfirmedShare share = marker.share().records();
-        Optional<UndecidedShare> open = replica.log().openTransaction(id);
+        Optional<OpenTransactionPart> open = replica.log().openTransaction(id);
         if (open.isEmpty() && world.has(TransactionBug.SKIP_NEEDLESS_MARKER)) {
             confirmed.run();
             return;
@@ -153,7 +153,7 @@ final class ModelLeader {
         }
     }
 
-    private ConfirmedShare misread(ConfirmedShare share, UndecidedShare open) {
+    private ConfirmedShare misread(ConfirmedShare share, OpenTransactionPart open) {
         if (world.has(TransactionBug.MARKER_IGNORES_COUNT) && share.recordCount() > 0) {
             return new ConfirmedShare(
                     (int) open.endSequence(), share.lastOffset(), share.leaderEpoch());
@@ -174,7 +174,7 @@ final class ModelLeader {
     void tick() {
         Map<TransactionId, Long> before = openSinceMs;
         openSinceMs = new HashMap<>();
-        for (UndecidedShare open : replica.log().openTransactions()) {
+        for (OpenTransactionPart open : replica.log().openTransactions()) {
             long sinceMs = before.getOrDefault(open.id(), world.nowMs());
             openSinceMs.put(open.id(), sinceMs);
             long ageMs = world.nowMs() - sinceMs;
@@ -193,17 +193,17 @@ final class ModelLeader {
     }
 
     private void ask(TransactionId id, long ageMs) {
-        Event question =
-                new Event.Resolve(
+        CoordinatorEvent question =
+                new CoordinatorEvent.Resolve(
                         List.of(
-                                new Event.Resolve.Question(
+                                new CoordinatorEvent.Resolve.Question(
                                         id.writerId(), id.number(), partition, ageMs)));
-        world.<Reply>request(
+        world.<CoordinatorReply>request(
                 reply -> cluster.group().at(coordinator -> coordinator.ask(question, reply)),
                 answer -> {
                     if (cluster.partition(partition.partition()).isLedBy(this)
                             && replica.log().openTransaction(id).isPresent()) {
-                        ((Reply.Resolved) answer)
+                        ((CoordinatorReply.Resolved) answer)
                                 .decided()
                                 .forEach(marker -> mark(marker, () -> {}));
                     }

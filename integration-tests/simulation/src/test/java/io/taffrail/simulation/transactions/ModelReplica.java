@@ -14,9 +14,9 @@ import io.taffrail.logstore.producer.ProducerSnapshot;
 import io.taffrail.logstore.transaction.Visibility;
 import io.taffrail.model.Clock;
 import io.taffrail.model.TopicPartition;
-import io.taffrail.model.batch.Markers;
 import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
+import io.taffrail.model.batch.TransactionMarkers;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.SimulatedDisk;
 import java.io.IOException;
@@ -184,7 +184,7 @@ final class ModelReplica {
         ByteBuffer kept = ByteBuffer.allocate(entries.limit()).order(entries.order());
         for (int at = 0; at < entries.limit(); at += RecordBatchLayout.entryBytes(entries, at)) {
             int bytes = RecordBatchLayout.entryBytes(entries, at);
-            if (!Markers.isMarker(entries, at)
+            if (!TransactionMarkers.isMarker(entries, at)
                     || RecordBatchLayout.baseOffset(entries, at) >= leader.compactedEndOffset()
                     || at + bytes == entries.limit()) {
                 kept.put(entries.slice(at, bytes));

@@ -2,7 +2,7 @@
 package io.taffrail.simulation.transactions;
 
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Share;
+import io.taffrail.broker.coordinator.state.TransactionPart;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.ArrayList;
@@ -20,7 +20,7 @@ final class ModelTransact {
     private final ModelCluster cluster;
     private final Transaction request;
     private final Consumer<Transaction.Outcome> reply;
-    private final List<Share> shares = new ArrayList<>();
+    private final List<TransactionPart> shares = new ArrayList<>();
     private Optional<LogFailure> failure = Optional.empty();
     private int unanswered;
 
@@ -70,7 +70,7 @@ final class ModelTransact {
         }
         if (result instanceof ModelLeader.Result.Confirmed confirmed) {
             shares.add(
-                    new Share(
+                    new TransactionPart(
                             request.number(),
                             new PartitionId(ModelCluster.OUTPUT, partition),
                             confirmed.share()));

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.transactions;
 
-import io.taffrail.broker.coordinator.state.Event;
-import io.taffrail.broker.coordinator.state.Move;
-import io.taffrail.broker.coordinator.state.Progress;
-import io.taffrail.broker.coordinator.state.Reply;
-import io.taffrail.broker.coordinator.state.WriterTerms;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
+import io.taffrail.broker.coordinator.state.TransactionOffset;
+import io.taffrail.broker.coordinator.state.WriterOptions;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.batch.WriterIds;
 import java.util.ArrayList;
@@ -30,7 +30,7 @@ final class ModelWriter {
     private final ModelWorld world;
     private final String name;
     private final int endMs;
-    private Optional<Progress> input = Optional.empty(); // how far it has read
+    private Optional<GroupPartitionPosition> input = Optional.empty(); // how far it has read
     private String memberId = "";
     private long lastWriterId;
 
@@ -52,7 +52,7 @@ final class ModelWriter {
         }
         String id = "~" + world.newId();
         memberId = world.chance(0.5) ? id : "";
-        world.<Progress>call(
+        world.<GroupPartitionPosition>call(
                 ModelWorld.PATIENCE_MS,
                 reply -> cluster.group().at(coordinator -> coordinator.join(id, reply)),
                 assigned -> {
@@ -66,8 +66,8 @@ final class ModelWriter {
     }
 
     private void open() {
-        WriterTerms terms =
-                new WriterTerms(
+        WriterOptions terms =
+                new WriterOptions(
                         ModelCluster.GROUP,
                         name,
                         lastWriterId,
@@ -82,10 +82,10 @@ final class ModelWriter {
                     cluster.group()
                             .at(coordinator ->
                                     coordinator.ask(
-                                            new Event.OpenWriter(id, terms),
+                                            new CoordinatorEvent.OpenWriter(id, terms),
                                             answer ->
                                                     reply.accept(
-                                                            answer instanceof Reply.Done
+                                                            answer instanceof CoordinatorReply.Done
                                                                     ? OptionalLong.of(id)
                                                                     : OptionalLong.empty())));
                 },
@@ -121,8 +121,8 @@ final class ModelWriter {
                 return;
             }
             List<Integer> values = Stream.generate(this::newValue).limit(RECORDS).toList();
-            Optional<Move> move = input.map(Session::oneFurther);
-            input = move.map(Move::to);
+            Optional<TransactionOffset> move = input.map(Session::oneFurther);
+            input = move.map(TransactionOffset::to);
             Transaction request = new Transaction(writerId, number++, values, move);
             sent.add(request);
             if (writesShares) {
@@ -136,10 +136,10 @@ final class ModelWriter {
             return 100 * world.newId() + world.random().nextInt(100);
         }
 
-        private static Move oneFurther(Progress from) {
+        private static TransactionOffset oneFurther(GroupPartitionPosition from) {
             long offset = from.position().offset();
-            return new Move(
-                    new Progress(
+            return new TransactionOffset(
+                    new GroupPartitionPosition(
                             from.topic(),
                             from.partition(),
                             from.grant(),
@@ -291,21 +291,23 @@ final class ModelWriter {
         private void end() {
             if (world.has(TransactionBug.RELEASE_UNCOMMITTED)) {
                 ask(
-                        new Event.Commit(
+                        new CoordinatorEvent.Commit(
                                 ModelCluster.GROUP, input.stream().toList(), Optional.empty()),
                         answer -> {});
             }
             if (world.chance(0.5)) {
-                ask(new Event.CloseWriter(ModelCluster.GROUP, writerId, "CLOSED"), this::closed);
+                ask(
+                        new CoordinatorEvent.CloseWriter(ModelCluster.GROUP, writerId, "CLOSED"),
+                        this::closed);
             } else if (world.chance(0.5)) {
                 lastWriterId = 0; // the process has crashed
             }
             startLater();
         }
 
-        private void closed(Reply answer) {
+        private void closed(CoordinatorReply answer) {
             // After other records under a used number, the count does not say which have committed.
-            if (answer instanceof Reply.Closed closed && writesShares) {
+            if (answer instanceof CoordinatorReply.Closed closed && writesShares) {
                 sent.forEach(request ->
                         cluster.invariants()
                                 .answered(
@@ -316,8 +318,8 @@ final class ModelWriter {
             }
         }
 
-        private void ask(Event event, Consumer<Reply> answered) {
-            world.<Reply>request(
+        private void ask(CoordinatorEvent event, Consumer<CoordinatorReply> answered) {
+            world.<CoordinatorReply>request(
                     reply -> cluster.group().at(coordinator -> coordinator.ask(event, reply)),
                     answered);
         }

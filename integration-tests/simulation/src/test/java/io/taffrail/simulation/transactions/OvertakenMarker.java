@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.transactions;
 
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Reply;
-import io.taffrail.broker.coordinator.state.Share;
-import io.taffrail.broker.coordinator.state.WriterTerms;
+import io.taffrail.broker.coordinator.state.TransactionPart;
+import io.taffrail.broker.coordinator.state.WriterOptions;
 import io.taffrail.model.batch.WriterIds;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,7 +26,7 @@ final class OvertakenMarker {
                 new Transaction(open(cluster), 0, List.of(FIRST, SECOND), Optional.empty());
         ModelReplica absent = cluster.partition(0).replicas().get(1);
         absent.stayAway(ModelWorld.TIMEOUT_MS);
-        List<Share> shares =
+        List<TransactionPart> shares =
                 List.of(append(cluster, request, 0, FIRST), append(cluster, request, 1, SECOND));
 
         absent.stayAway(0);
@@ -47,8 +47,8 @@ final class OvertakenMarker {
 
     private static long open(ModelCluster cluster) {
         long writerId = WriterIds.of(0, 0, cluster.world().newId());
-        WriterTerms terms =
-                new WriterTerms(
+        WriterOptions terms =
+                new WriterOptions(
                         ModelCluster.GROUP,
                         "script",
                         0,
@@ -56,20 +56,21 @@ final class OvertakenMarker {
                         ModelWorld.TIMEOUT_MS,
                         Optional.empty(),
                         0);
-        List<Reply> replies = new ArrayList<>();
+        List<CoordinatorReply> replies = new ArrayList<>();
         cluster.group()
                 .at(coordinator ->
-                        coordinator.ask(new Event.OpenWriter(writerId, terms), replies::add));
+                        coordinator.ask(
+                                new CoordinatorEvent.OpenWriter(writerId, terms), replies::add));
         cluster.runUntil(() -> !replies.isEmpty());
         return writerId;
     }
 
-    private static Share append(
+    private static TransactionPart append(
             ModelCluster cluster, Transaction request, int partition, int value) {
         List<ModelLeader.Result> results = new ArrayList<>();
         cluster.partition(partition).leader().append(request.id(), 0, List.of(value), results::add);
         cluster.runUntil(() -> !results.isEmpty());
-        return new Share(
+        return new TransactionPart(
                 request.number(),
                 new PartitionId(ModelCluster.OUTPUT, partition),
                 ((ModelLeader.Result.Confirmed) results.get(0)).share());

@@ -2,19 +2,19 @@
 package io.taffrail.simulation.transactions;
 
 import io.taffrail.broker.coordinator.decide.CoordinatorRules;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorMemoryBudget;
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
+import io.taffrail.broker.coordinator.state.CoordinatorResult;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Decision;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.DecisionTime;
 import io.taffrail.broker.coordinator.state.GroupTable;
 import io.taffrail.broker.coordinator.state.GroupTimeouts;
-import io.taffrail.broker.coordinator.state.Moment;
-import io.taffrail.broker.coordinator.state.Reply;
-import io.taffrail.broker.coordinator.state.Room;
-import io.taffrail.broker.coordinator.state.Share;
-import io.taffrail.broker.coordinator.state.Stage;
-import io.taffrail.broker.coordinator.state.StageEvent;
+import io.taffrail.broker.coordinator.state.KafkaTransaction;
+import io.taffrail.broker.coordinator.state.KafkaTransactionEvent;
+import io.taffrail.broker.coordinator.state.TransactionPart;
 import io.taffrail.broker.coordinator.state.WriterEntry;
-import io.taffrail.broker.coordinator.state.WriterShare;
+import io.taffrail.broker.coordinator.state.WriterTransactionPart;
 import io.taffrail.model.ConfirmedShare;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.ArrayList;
@@ -44,24 +44,24 @@ enum StagedBug {
                     GroupTable table,
                     int leaderEpoch,
                     MetadataImage metadata,
-                    Moment now,
+                    DecisionTime now,
                     GroupTimeouts timeouts) {
                 return PROTOCOL.begin(table, leaderEpoch, metadata, now, timeouts);
             }
 
             @Override
-            public Decision decide(
+            public CoordinatorResult decide(
                     CoordinatorState state,
-                    List<Event> events,
-                    Moment now,
+                    List<CoordinatorEvent> events,
+                    DecisionTime now,
                     GroupTimeouts timeouts,
-                    Room room) {
-                List<Event> changed =
+                    CoordinatorMemoryBudget room) {
+                List<CoordinatorEvent> changed =
                         new ArrayList<>(
                                 events.stream().map(event -> change(state, event)).toList());
                 events.forEach(event -> changed.addAll(sequel(state, event)));
-                Decision made = PROTOCOL.decide(state, changed, now, timeouts, room);
-                return new Decision(
+                CoordinatorResult made = PROTOCOL.decide(state, changed, now, timeouts, room);
+                return new CoordinatorResult(
                         made.next(),
                         made.records(),
                         made.messages(),
@@ -74,21 +74,22 @@ enum StagedBug {
         };
     }
 
-    private static Optional<Stage> stageOf(CoordinatorState state, long writerId) {
+    private static Optional<KafkaTransaction> stageOf(CoordinatorState state, long writerId) {
         return state.table().writers().find(writerId).flatMap(WriterEntry::stage);
     }
 
-    private Event change(CoordinatorState state, Event event) {
-        if (this == ANY_NUMBER && event instanceof StageEvent.End end) {
-            return new StageEvent.End(
+    private CoordinatorEvent change(CoordinatorState state, CoordinatorEvent event) {
+        if (this == ANY_NUMBER && event instanceof KafkaTransactionEvent.End end) {
+            return new KafkaTransactionEvent.End(
                     end.writerId(),
                     end.groupId(),
-                    OptionalInt.of(stageOf(state, end.writerId()).map(Stage::number).orElse(0)),
+                    OptionalInt.of(
+                            stageOf(state, end.writerId()).map(KafkaTransaction::number).orElse(0)),
                     end.commits());
         }
         return (this == PENDING_IGNORED || this == PENDING_ALWAYS_APPLIED)
-                        && event instanceof StageEvent.Marker marker
-                ? new StageEvent.Marker(
+                        && event instanceof KafkaTransactionEvent.Marker marker
+                ? new KafkaTransactionEvent.Marker(
                         marker.writerId(),
                         marker.groupId(),
                         marker.share(),
@@ -96,11 +97,11 @@ enum StagedBug {
                 : event;
     }
 
-    private List<Event> sequel(CoordinatorState state, Event event) {
-        return this == EARLY_ANSWER && event instanceof StageEvent.End end
+    private List<CoordinatorEvent> sequel(CoordinatorState state, CoordinatorEvent event) {
+        return this == EARLY_ANSWER && event instanceof KafkaTransactionEvent.End end
                 ? stageOf(state, end.writerId())
-                        .<Event>map(stage ->
-                                new StageEvent.Marked(
+                        .<CoordinatorEvent>map(stage ->
+                                new KafkaTransactionEvent.Marked(
                                         end.writerId(),
                                         end.groupId(),
                                         stage.number(),
@@ -110,14 +111,14 @@ enum StagedBug {
                 : List.of();
     }
 
-    private Reply reply(Event event, Reply right) {
-        return this == ABORT_FOR_AN_OPEN_WRITER && event instanceof Event.Resolve resolve
-                ? new Reply.Resolved(
+    private CoordinatorReply reply(CoordinatorEvent event, CoordinatorReply right) {
+        return this == ABORT_FOR_AN_OPEN_WRITER && event instanceof CoordinatorEvent.Resolve resolve
+                ? new CoordinatorReply.Resolved(
                         resolve.questions().stream()
                                 .map(each ->
-                                        new WriterShare(
+                                        new WriterTransactionPart(
                                                 each.writerId(),
-                                                new Share(
+                                                new TransactionPart(
                                                         each.number(),
                                                         each.partition(),
                                                         ConfirmedShare.NONE)))

@@ -17,7 +17,7 @@ import io.taffrail.api.v1.StagePositionsResponse;
 import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.Writer;
 import io.taffrail.model.LogError;
-import io.taffrail.model.batch.Markers;
+import io.taffrail.model.batch.TransactionMarkers;
 import io.taffrail.simulation.SimCluster;
 import io.taffrail.simulation.SimDoor;
 import io.taffrail.simulation.SimWorld;
@@ -141,7 +141,7 @@ final class StagedWriterSim {
                         .setPartition(partition)
                         .setAcks(Acks.ACKS_ALL)
                         .setProducerId(writer.getProducerId())
-                        .setProducerEpoch(Markers.STAGED)
+                        .setProducerEpoch(TransactionMarkers.STAGED)
                         .setBaseSequence(sequences[partition]++)
                         .addRecords(NewRecord.newBuilder().setValue(ByteString.copyFromUtf8(value)))
                         .build();

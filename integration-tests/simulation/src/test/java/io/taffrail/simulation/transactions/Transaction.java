@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.transactions;
 
-import io.taffrail.broker.coordinator.state.Move;
+import io.taffrail.broker.coordinator.state.TransactionOffset;
 import io.taffrail.logstore.transaction.TransactionId;
 import java.util.List;
 import java.util.Map;
@@ -16,7 +16,8 @@ import java.util.stream.Collectors;
  * @param values its records; each number is used once in a history, and determines the key
  * @param input position that it moves
  */
-record Transaction(long writerId, int number, List<Integer> values, Optional<Move> input) {
+record Transaction(
+        long writerId, int number, List<Integer> values, Optional<TransactionOffset> input) {
     private static final int KEYS = 12;
 
     /** Answer as the client understands it. */

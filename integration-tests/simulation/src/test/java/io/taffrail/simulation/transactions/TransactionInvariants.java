@@ -3,11 +3,11 @@ package io.taffrail.simulation.transactions;
 
 import com.google.common.collect.Sets;
 import com.google.errorprone.annotations.FormatMethod;
-import io.taffrail.broker.coordinator.state.Claim;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
 import io.taffrail.broker.coordinator.state.GroupRecord;
 import io.taffrail.broker.coordinator.state.GroupTable;
-import io.taffrail.broker.coordinator.state.WriterTerms;
+import io.taffrail.broker.coordinator.state.WriterOptions;
 import io.taffrail.logstore.PartitionLog;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -73,7 +73,7 @@ final class TransactionInvariants {
 
     /** Called for each batch of the coordinator's log, once it is committed. */
     void committed(ModelGroup.Batch batch) {
-        if (batch.cause() instanceof Event.OpenWriter open
+        if (batch.cause() instanceof CoordinatorEvent.OpenWriter open
                 && batch.records().stream()
                         .anyMatch(record -> record.key().equals(open.writerId()))) {
             opened(open.writerId(), open.terms());
@@ -84,7 +84,7 @@ final class TransactionInvariants {
         }
     }
 
-    private void opened(long writerId, WriterTerms terms) {
+    private void opened(long writerId, WriterOptions terms) {
         long process = processes.getOrDefault(terms.replaces(), writerId);
         processes.put(writerId, process);
         fenced.add(terms.replaces());
@@ -129,7 +129,7 @@ final class TransactionInvariants {
         lastCommitMs = world.nowMs();
     }
 
-    private Claim claim() {
+    private GroupPartitionEntry claim() {
         return table.claim(ModelCluster.GROUP, ModelCluster.INPUT).orElseThrow();
     }
 

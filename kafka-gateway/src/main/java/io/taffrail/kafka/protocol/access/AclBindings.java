@@ -4,8 +4,8 @@ package io.taffrail.kafka.protocol.access;
 import com.google.common.collect.Lists;
 import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.v1.AccessListing;
-import io.taffrail.kafka.cluster.Access;
-import io.taffrail.kafka.cluster.Caller;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
+import io.taffrail.kafka.cluster.GatewayCaller;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.AccessRule;
@@ -127,10 +127,11 @@ final class AclBindings {
      * Returns a part of the policy with all that a filter can match, and with the ACLs of those
      * rules.
      */
-    static CompletableFuture<AccessPolicy> policyFor(Caller caller, AclBindingFilter filter) {
+    static CompletableFuture<AccessPolicy> policyFor(
+            GatewayCaller caller, AclBindingFilter filter) {
         String user = Objects.requireNonNullElse(filter.entryFilter().principal(), "");
         String name = Objects.requireNonNullElse(filter.patternFilter().name(), ANY);
-        return Access.describe(
+        return GatewayAccessCalls.describe(
                         caller,
                         AccessListing.ACCESS_LISTING_RULES,
                         user.startsWith(USER)
@@ -161,7 +162,7 @@ final class AclBindings {
                         .filter(acl -> isKnown(acl) && doomed.contains(of(acl)))
                         .toList();
         List<AccessChange> steps = new ArrayList<>();
-        Lists.partition(acls, Access.ITEMS_IN_A_CALL)
+        Lists.partition(acls, GatewayAccessCalls.ITEMS_IN_A_CALL)
                 .forEach(some -> steps.add(AccessChange.ofAcls(List.of(), some)));
         // A rule takes the ACLs that stand for it along, so those that must stay are added again.
         Set<KafkaAcl> removed = new HashSet<>(acls);
@@ -171,7 +172,8 @@ final class AclBindings {
                         .collect(Collectors.groupingBy(KafkaAcl::rule));
         List<AccessRule> rules =
                 policy.rules().stream().filter(rule -> doomed.contains(of(rule))).toList();
-        for (List<AccessRule> some : Lists.partition(rules, Access.ITEMS_IN_A_CALL / 4)) {
+        for (List<AccessRule> some :
+                Lists.partition(rules, GatewayAccessCalls.ITEMS_IN_A_CALL / 4)) {
             List<KafkaAcl> again =
                     some.stream()
                             .flatMap(rule ->

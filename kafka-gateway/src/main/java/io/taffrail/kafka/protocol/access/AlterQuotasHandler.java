@@ -6,9 +6,9 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.google.common.collect.Maps;
 import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.v1.AccessListing;
-import io.taffrail.kafka.cluster.Access;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Outcome;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
+import io.taffrail.kafka.protocol.session.KafkaAdminOutcome;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.Quota;
 import java.util.List;
@@ -24,8 +24,9 @@ public final class AlterQuotasHandler {
     private AlterQuotasHandler() {}
 
     public static CompletableFuture<AlterClientQuotasResponseData> answer(
-            AlterClientQuotasRequestData request, Call call) {
-        return Outcome.ofEnforcedChange(call.caller(), Access::requireRightToSettings)
+            AlterClientQuotasRequestData request, KafkaCall call) {
+        return KafkaAdminOutcome.ofEnforcedChange(
+                        call.caller(), GatewayAccessCalls::requireRightToSettings)
                 .thenCompose(allowed ->
                         call.each(
                                 request.entries(),
@@ -37,10 +38,10 @@ public final class AlterQuotasHandler {
                 .thenApply(new AlterClientQuotasResponseData()::setEntries);
     }
 
-    private static CompletableFuture<Outcome> alter(
-            Call call, AlterClientQuotasRequestData.EntryData entry, boolean validateOnly) {
+    private static CompletableFuture<KafkaAdminOutcome> alter(
+            KafkaCall call, AlterClientQuotasRequestData.EntryData entry, boolean validateOnly) {
         String user = entry.entity().size() == 1 ? entry.entity().getFirst().entityName() : null;
-        return Access.describe(
+        return GatewayAccessCalls.describe(
                         call.caller(),
                         AccessListing.ACCESS_LISTING_QUOTAS,
                         KafkaUsers.filterFor(user),
@@ -54,17 +55,19 @@ public final class AlterQuotasHandler {
                                 QuotaChange.decide(
                                         entry, Maps.uniqueIndex(present, Quota::principal));
                     } catch (IllegalArgumentException e) {
-                        return completedFuture(Outcome.invalid(e.getMessage()));
+                        return completedFuture(KafkaAdminOutcome.invalid(e.getMessage()));
                     }
                     return wanted.isEmpty() || validateOnly
-                            ? completedFuture(Outcome.DONE)
-                            : Outcome.of(
-                                    Access.alter(call.caller(), AccessChange.set(wanted.get())));
+                            ? completedFuture(KafkaAdminOutcome.DONE)
+                            : KafkaAdminOutcome.of(
+                                    GatewayAccessCalls.alter(
+                                            call.caller(), AccessChange.set(wanted.get())));
                 })
-                .exceptionally(Outcome::ofFailure);
+                .exceptionally(KafkaAdminOutcome::ofFailure);
     }
 
-    private static EntryData result(AlterClientQuotasRequestData.EntryData entry, Outcome outcome) {
+    private static EntryData result(
+            AlterClientQuotasRequestData.EntryData entry, KafkaAdminOutcome outcome) {
         return new EntryData()
                 .setErrorCode(outcome.code())
                 .setErrorMessage(outcome.message())

@@ -6,13 +6,13 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 import com.ongres.scram.common.ScramFunctions;
 import com.ongres.scram.common.ScramMechanism;
 import io.taffrail.api.v1.UserDescription;
-import io.taffrail.kafka.cluster.Access;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Outcome;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
+import io.taffrail.kafka.protocol.session.KafkaAdminOutcome;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.access.AccessChange;
-import io.taffrail.model.access.Mechanism;
+import io.taffrail.model.access.ScramPasswordVerifier;
+import io.taffrail.model.access.ScramVariant;
 import io.taffrail.model.access.UserChange;
-import io.taffrail.model.access.Verifier;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -37,7 +37,7 @@ public final class AlterUsersHandler {
     private AlterUsersHandler() {}
 
     public static CompletableFuture<AlterUserScramCredentialsResponseData> answer(
-            AlterUserScramCredentialsRequestData request, Call call) {
+            AlterUserScramCredentialsRequestData request, KafkaCall call) {
         Map<String, List<Wish>> wishes = new LinkedHashMap<>();
         for (ScramCredentialDeletion each : request.deletions()) {
             wishes.computeIfAbsent(each.name(), first -> new ArrayList<>())
@@ -48,7 +48,7 @@ public final class AlterUsersHandler {
                     .add(new Wish(each.mechanism(), Optional.of(each)));
         }
         CompletableFuture<Map<String, UserDescription>> present =
-                Access.requireAdministrator(call.caller())
+                GatewayAccessCalls.requireAdministrator(call.caller())
                         .thenCompose(allowed -> DescribeUsersHandler.find(call, wishes.keySet()));
         return call.each(
                         wishes.keySet(),
@@ -59,7 +59,7 @@ public final class AlterUsersHandler {
                                                         name,
                                                         wishes.get(name),
                                                         Optional.ofNullable(users.get(name))))
-                                        .exceptionally(Outcome::ofFailure)
+                                        .exceptionally(KafkaAdminOutcome::ofFailure)
                                         .thenApply(outcome ->
                                                 new AlterUserScramCredentialsResult()
                                                         .setUser(name)
@@ -68,20 +68,20 @@ public final class AlterUsersHandler {
                 .thenApply(new AlterUserScramCredentialsResponseData()::setResults);
     }
 
-    private static CompletableFuture<Outcome> alter(
-            Call call, String name, List<Wish> wishes, Optional<UserDescription> present) {
+    private static CompletableFuture<KafkaAdminOutcome> alter(
+            KafkaCall call, String name, List<Wish> wishes, Optional<UserDescription> present) {
         if (wishes.size() > 1) {
             return refuse(Errors.DUPLICATE_RESOURCE, "the request changes this user twice");
         }
         Wish wish = wishes.get(0);
-        Optional<Mechanism> mechanism =
-                Mechanism.named(
+        Optional<ScramVariant> mechanism =
+                ScramVariant.named(
                         org.apache.kafka.clients.admin.ScramMechanism.fromType(wish.mechanism)
                                 .mechanismName());
         if (mechanism.isEmpty()) {
             return refuse(
                     Errors.UNSUPPORTED_SASL_MECHANISM,
-                    "the mechanism must be one of " + List.of(Mechanism.values()));
+                    "the mechanism must be one of " + List.of(ScramVariant.values()));
         }
         UserChange change;
         try {
@@ -100,17 +100,19 @@ public final class AlterUsersHandler {
             return refuse(
                     Errors.RESOURCE_NOT_FOUND, "there is no such user with " + mechanism.get());
         }
-        return Outcome.of(Access.alter(call.caller(), AccessChange.of(change)));
+        return KafkaAdminOutcome.of(
+                GatewayAccessCalls.alter(call.caller(), AccessChange.of(change)));
     }
 
-    private static Verifier verifier(Mechanism mechanism, ScramCredentialUpsertion wish) {
+    private static ScramPasswordVerifier verifier(
+            ScramVariant mechanism, ScramCredentialUpsertion wish) {
         if (wish.saltedPassword().length != mechanism.keyBytes()) {
             throw new IllegalArgumentException(
                     "a salted password of %s has %d bytes"
                             .formatted(mechanism, mechanism.keyBytes()));
         }
         ScramMechanism scram = ScramMechanism.byName(mechanism.toString());
-        return Verifier.of(
+        return ScramPasswordVerifier.of(
                 mechanism,
                 wish.iterations(),
                 wish.salt(),
@@ -119,7 +121,7 @@ public final class AlterUsersHandler {
                 ScramFunctions.serverKey(scram, wish.saltedPassword()));
     }
 
-    private static CompletableFuture<Outcome> refuse(Errors error, String why) {
-        return completedFuture(new Outcome(error, why));
+    private static CompletableFuture<KafkaAdminOutcome> refuse(Errors error, String why) {
+        return completedFuture(new KafkaAdminOutcome(error, why));
     }
 }

@@ -4,9 +4,9 @@ package io.taffrail.kafka.protocol.access;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.collect.Lists;
-import io.taffrail.kafka.cluster.Access;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Outcome;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
+import io.taffrail.kafka.protocol.session.KafkaAdminOutcome;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.KafkaAcl;
 import java.util.Collections;
@@ -23,13 +23,14 @@ public final class CreateAclsHandler {
     private CreateAclsHandler() {}
 
     public static CompletableFuture<CreateAclsResponseData> answer(
-            CreateAclsRequestData request, Call call) {
+            CreateAclsRequestData request, KafkaCall call) {
         List<AclCreation> wishes = request.creations();
-        return Outcome.ofEnforcedChange(call.caller(), Access::requireAdministrator)
+        return KafkaAdminOutcome.ofEnforcedChange(
+                        call.caller(), GatewayAccessCalls::requireAdministrator)
                 .thenCompose(allowed ->
                         allowed.isDone()
                                 ? call.each(
-                                        Lists.partition(wishes, Access.ITEMS_IN_A_CALL),
+                                        Lists.partition(wishes, GatewayAccessCalls.ITEMS_IN_A_CALL),
                                         some -> create(call, some))
                                 : completedFuture(
                                         List.of(Collections.nCopies(wishes.size(), allowed))))
@@ -46,7 +47,8 @@ public final class CreateAclsHandler {
     }
 
     /** Tries all in one step. If one is invalid, each gets its own step and outcome. */
-    private static CompletableFuture<List<Outcome>> create(Call call, List<AclCreation> wishes) {
+    private static CompletableFuture<List<KafkaAdminOutcome>> create(
+            KafkaCall call, List<AclCreation> wishes) {
         return createAll(call, wishes)
                 .thenCompose(outcome ->
                         outcome.error() == Errors.INVALID_REQUEST && wishes.size() > 1
@@ -54,13 +56,15 @@ public final class CreateAclsHandler {
                                 : completedFuture(Collections.nCopies(wishes.size(), outcome)));
     }
 
-    private static CompletableFuture<Outcome> createAll(Call call, List<AclCreation> wishes) {
+    private static CompletableFuture<KafkaAdminOutcome> createAll(
+            KafkaCall call, List<AclCreation> wishes) {
         List<KafkaAcl> acls;
         try {
             acls = wishes.stream().map(AclBindings::read).toList();
         } catch (IllegalArgumentException e) {
-            return completedFuture(Outcome.invalid(e.getMessage()));
+            return completedFuture(KafkaAdminOutcome.invalid(e.getMessage()));
         }
-        return Outcome.of(Access.alter(call.caller(), AccessChange.ofAcls(acls, List.of())));
+        return KafkaAdminOutcome.of(
+                GatewayAccessCalls.alter(call.caller(), AccessChange.ofAcls(acls, List.of())));
     }
 }

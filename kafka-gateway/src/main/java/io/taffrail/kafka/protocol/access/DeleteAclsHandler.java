@@ -3,9 +3,9 @@ package io.taffrail.kafka.protocol.access;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.taffrail.kafka.cluster.Access;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Outcome;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
+import io.taffrail.kafka.protocol.session.KafkaAdminOutcome;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.access.AccessPolicy;
 import java.util.HashSet;
 import java.util.List;
@@ -25,8 +25,9 @@ public final class DeleteAclsHandler {
     private DeleteAclsHandler() {}
 
     public static CompletableFuture<DeleteAclsResponseData> answer(
-            DeleteAclsRequestData request, Call call) {
-        return Outcome.ofEnforcedChange(call.caller(), Access::requireAdministrator)
+            DeleteAclsRequestData request, KafkaCall call) {
+        return KafkaAdminOutcome.ofEnforcedChange(
+                        call.caller(), GatewayAccessCalls::requireAdministrator)
                 .thenCompose(allowed ->
                         call.each(
                                 request.filters(),
@@ -38,7 +39,7 @@ public final class DeleteAclsHandler {
     }
 
     private static CompletableFuture<DeleteAclsFilterResult> delete(
-            Call call, DeleteAclsFilter given) {
+            KafkaCall call, DeleteAclsFilter given) {
         Optional<AclBindingFilter> filter =
                 AclBindings.filter(
                         given.resourceTypeFilter(),
@@ -54,17 +55,17 @@ public final class DeleteAclsHandler {
         }
         return AclBindings.policyFor(call.caller(), filter.get())
                 .thenCompose(policy -> delete(call, policy, filter.get()))
-                .exceptionally(thrown -> result(Outcome.ofFailure(thrown)));
+                .exceptionally(thrown -> result(KafkaAdminOutcome.ofFailure(thrown)));
     }
 
     private static CompletableFuture<DeleteAclsFilterResult> delete(
-            Call call, AccessPolicy policy, AclBindingFilter filter) {
+            KafkaCall call, AccessPolicy policy, AclBindingFilter filter) {
         List<AclBinding> doomed = AclBindings.in(policy).stream().filter(filter::matches).toList();
         return call.each(
                         AclBindings.removal(policy, new HashSet<>(doomed)),
-                        step -> Access.alter(call.caller(), step))
+                        step -> GatewayAccessCalls.alter(call.caller(), step))
                 .thenApply(done ->
-                        result(Outcome.DONE)
+                        result(KafkaAdminOutcome.DONE)
                                 .setMatchingAcls(
                                         doomed.stream()
                                                 .map(acl ->
@@ -73,7 +74,7 @@ public final class DeleteAclsHandler {
                                                 .toList()));
     }
 
-    private static DeleteAclsFilterResult result(Outcome outcome) {
+    private static DeleteAclsFilterResult result(KafkaAdminOutcome outcome) {
         return new DeleteAclsFilterResult()
                 .setErrorCode(outcome.code())
                 .setErrorMessage(outcome.message());

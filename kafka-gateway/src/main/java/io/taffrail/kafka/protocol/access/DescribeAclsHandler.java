@@ -3,9 +3,9 @@ package io.taffrail.kafka.protocol.access;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.taffrail.kafka.cluster.Access;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Outcome;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
+import io.taffrail.kafka.protocol.session.KafkaAdminOutcome;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.access.AccessPolicy;
 import java.util.List;
 import java.util.Optional;
@@ -21,13 +21,13 @@ import org.apache.kafka.common.requests.DescribeAclsResponse;
  * Kafka without an authorizer, with which MirrorMaker continues.
  */
 public final class DescribeAclsHandler {
-    static final Outcome UNKNOWN_FILTER =
-            Outcome.invalid("the filter has an unknown type or operation");
+    static final KafkaAdminOutcome UNKNOWN_FILTER =
+            KafkaAdminOutcome.invalid("the filter has an unknown type or operation");
 
     private DescribeAclsHandler() {}
 
     public static CompletableFuture<DescribeAclsResponseData> answer(
-            DescribeAclsRequestData request, Call call) {
+            DescribeAclsRequestData request, KafkaCall call) {
         Optional<AclBindingFilter> filter =
                 AclBindings.filter(
                         request.resourceTypeFilter(),
@@ -41,21 +41,22 @@ public final class DescribeAclsHandler {
         if (filter.isEmpty()) {
             return completedFuture(response(UNKNOWN_FILTER));
         }
-        return Access.isSecured(call.caller())
+        return GatewayAccessCalls.isSecured(call.caller())
                 .thenCompose(secured ->
                         secured
                                 ? AclBindings.policyFor(call.caller(), filter.get())
                                         .thenApply(policy -> list(policy, filter.get()))
-                                : completedFuture(response(Outcome.WITHOUT_SECURITY)))
-                .exceptionally(thrown -> response(Outcome.ofFailure(thrown)));
+                                : completedFuture(response(KafkaAdminOutcome.WITHOUT_SECURITY)))
+                .exceptionally(thrown -> response(KafkaAdminOutcome.ofFailure(thrown)));
     }
 
     private static DescribeAclsResponseData list(AccessPolicy policy, AclBindingFilter filter) {
         List<AclBinding> found = AclBindings.in(policy).stream().filter(filter::matches).toList();
-        return response(Outcome.DONE).setResources(DescribeAclsResponse.aclsResources(found));
+        return response(KafkaAdminOutcome.DONE)
+                .setResources(DescribeAclsResponse.aclsResources(found));
     }
 
-    private static DescribeAclsResponseData response(Outcome outcome) {
+    private static DescribeAclsResponseData response(KafkaAdminOutcome outcome) {
         return new DescribeAclsResponseData()
                 .setErrorCode(outcome.code())
                 .setErrorMessage(outcome.message());

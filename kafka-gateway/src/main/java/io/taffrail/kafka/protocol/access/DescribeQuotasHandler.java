@@ -3,9 +3,9 @@ package io.taffrail.kafka.protocol.access;
 
 import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.v1.AccessListing;
-import io.taffrail.kafka.cluster.Access;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Outcome;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
+import io.taffrail.kafka.protocol.session.KafkaAdminOutcome;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.access.NamePattern;
 import io.taffrail.model.access.Quota;
 import java.util.List;
@@ -27,11 +27,11 @@ public final class DescribeQuotasHandler {
     private DescribeQuotasHandler() {}
 
     public static CompletableFuture<DescribeClientQuotasResponseData> answer(
-            DescribeClientQuotasRequestData request, Call call) {
+            DescribeClientQuotasRequestData request, KafkaCall call) {
         DescribeClientQuotasResponseData response = new DescribeClientQuotasResponseData();
         String user =
                 request.components().size() == 1 ? request.components().getFirst().match() : null;
-        return Access.describe(
+        return GatewayAccessCalls.describe(
                         call.caller(),
                         AccessListing.ACCESS_LISTING_QUOTAS,
                         KafkaUsers.filterFor(user),
@@ -46,7 +46,7 @@ public final class DescribeQuotasHandler {
                                                 .filter(entry -> !entry.values().isEmpty())
                                                 .toList()))
                 .exceptionally(thrown -> {
-                    Outcome outcome = Outcome.ofFailure(thrown);
+                    KafkaAdminOutcome outcome = KafkaAdminOutcome.ofFailure(thrown);
                     return response.setErrorCode(outcome.code())
                             .setErrorMessage(outcome.message())
                             .setEntries(null);

@@ -6,9 +6,9 @@ import com.google.common.collect.Maps;
 import com.google.common.collect.Multiset;
 import io.taffrail.api.v1.AccessListing;
 import io.taffrail.api.v1.UserDescription;
-import io.taffrail.kafka.cluster.Access;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Outcome;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
+import io.taffrail.kafka.protocol.session.KafkaAdminOutcome;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.access.NamePattern;
 import java.util.Collection;
 import java.util.List;
@@ -26,7 +26,7 @@ public final class DescribeUsersHandler {
     private DescribeUsersHandler() {}
 
     public static CompletableFuture<DescribeUserScramCredentialsResponseData> answer(
-            DescribeUserScramCredentialsRequestData request, Call call) {
+            DescribeUserScramCredentialsRequestData request, KafkaCall call) {
         DescribeUserScramCredentialsResponseData response =
                 new DescribeUserScramCredentialsResponseData();
         List<String> asked =
@@ -37,7 +37,7 @@ public final class DescribeUsersHandler {
                 .thenApply(
                         users -> response.setErrorMessage(null).setResults(results(asked, users)))
                 .exceptionally(thrown -> {
-                    Outcome outcome = Outcome.ofFailure(thrown);
+                    KafkaAdminOutcome outcome = KafkaAdminOutcome.ofFailure(thrown);
                     return response.setErrorCode(outcome.code())
                             .setErrorMessage(outcome.message())
                             .setResults(asked.stream().map(name -> result(name, outcome)).toList());
@@ -46,9 +46,10 @@ public final class DescribeUsersHandler {
 
     /** Returns the users with these names, or all without any. It may have others too. */
     static CompletableFuture<Map<String, UserDescription>> find(
-            Call call, Collection<String> names) {
+            KafkaCall call, Collection<String> names) {
         String principal = names.size() == 1 ? NamePattern.TOKEN + names.iterator().next() : "";
-        return Access.describe(call.caller(), AccessListing.ACCESS_LISTING_USERS, principal, "")
+        return GatewayAccessCalls.describe(
+                        call.caller(), AccessListing.ACCESS_LISTING_USERS, principal, "")
                 .thenApply(
                         found -> Maps.uniqueIndex(found.getUsersList(), UserDescription::getName));
     }
@@ -67,13 +68,16 @@ public final class DescribeUsersHandler {
         if (mentions > 1) {
             return result(
                     name,
-                    new Outcome(Errors.DUPLICATE_RESOURCE, "the request names this user twice"));
+                    new KafkaAdminOutcome(
+                            Errors.DUPLICATE_RESOURCE, "the request names this user twice"));
         }
         if (user == null) {
-            return result(name, new Outcome(Errors.RESOURCE_NOT_FOUND, "there is no such user"));
+            return result(
+                    name,
+                    new KafkaAdminOutcome(Errors.RESOURCE_NOT_FOUND, "there is no such user"));
         }
         // The API numbers the mechanisms as Kafka does.
-        return result(name, Outcome.DONE)
+        return result(name, KafkaAdminOutcome.DONE)
                 .setCredentialInfos(
                         user.getMechanismsList().stream()
                                 .map(each ->
@@ -83,7 +87,8 @@ public final class DescribeUsersHandler {
                                 .toList());
     }
 
-    private static DescribeUserScramCredentialsResult result(String name, Outcome outcome) {
+    private static DescribeUserScramCredentialsResult result(
+            String name, KafkaAdminOutcome outcome) {
         return new DescribeUserScramCredentialsResult()
                 .setUser(name)
                 .setErrorCode(outcome.code())

@@ -3,7 +3,7 @@ package io.taffrail.kafka.protocol.admin;
 
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.config.TopicSetting;
@@ -29,7 +29,7 @@ public final class AlterConfigsHandler {
     private AlterConfigsHandler() {}
 
     public static CompletableFuture<AlterConfigsResponseData> answer(
-            AlterConfigsRequestData request, Call call) {
+            AlterConfigsRequestData request, KafkaCall call) {
         return call.each(
                         request.resources(),
                         resource -> alter(call, resource, request.validateOnly()))
@@ -37,7 +37,7 @@ public final class AlterConfigsHandler {
     }
 
     private static CompletableFuture<AlterConfigsResourceResponse> alter(
-            Call call, AlterConfigsResource resource, boolean validateOnly) {
+            KafkaCall call, AlterConfigsResource resource, boolean validateOnly) {
         AlterConfigsResourceResponse result =
                 new AlterConfigsResourceResponse()
                         .setResourceType(resource.resourceType())

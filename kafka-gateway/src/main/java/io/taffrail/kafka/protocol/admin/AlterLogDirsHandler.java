@@ -2,9 +2,9 @@
 package io.taffrail.kafka.protocol.admin;
 
 import com.google.common.collect.Maps;
-import io.taffrail.kafka.cluster.Partition;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Outcome;
+import io.taffrail.kafka.cluster.KafkaPartition;
+import io.taffrail.kafka.protocol.session.KafkaAdminOutcome;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -22,19 +22,21 @@ public final class AlterLogDirsHandler {
     private AlterLogDirsHandler() {}
 
     public static CompletableFuture<AlterReplicaLogDirsResponseData> answer(
-            AlterReplicaLogDirsRequestData request, Call call) {
-        Map<Partition, String> wanted = new LinkedHashMap<>();
+            AlterReplicaLogDirsRequestData request, KafkaCall call) {
+        Map<KafkaPartition, String> wanted = new LinkedHashMap<>();
         for (var directory : request.dirs()) {
             for (var topic : directory.topics()) {
                 topic.partitions()
                         .forEach(number ->
-                                wanted.put(new Partition(topic.name(), number), directory.path()));
+                                wanted.put(
+                                        new KafkaPartition(topic.name(), number),
+                                        directory.path()));
             }
         }
-        return ReplicaChanges.requireAllowed(call)
+        return KafkaReplicaAdminSteps.requireAllowed(call)
                 .thenCompose(allowed ->
-                        ReplicaChanges.partitionsOf(
-                                call, wanted.keySet().stream().map(Partition::topic)))
+                        KafkaReplicaAdminSteps.partitionsOf(
+                                call, wanted.keySet().stream().map(KafkaPartition::topic)))
                 .thenCompose(known ->
                         DescribeLogDirsHandler.directory(call)
                                 .thenApply(own ->
@@ -44,21 +46,23 @@ public final class AlterLogDirsHandler {
                                                         outcome(
                                                                 path.equals(own.logDir()),
                                                                 known.containsKey(partition)))))
-                .exceptionally(
-                        thrown -> Maps.transformValues(wanted, path -> Outcome.ofFailure(thrown)))
+                .exceptionally(thrown ->
+                        Maps.transformValues(wanted, path -> KafkaAdminOutcome.ofFailure(thrown)))
                 .thenApply(AlterLogDirsHandler::response);
     }
 
-    private static Outcome outcome(boolean isOwnDirectory, boolean exists) {
+    private static KafkaAdminOutcome outcome(boolean isOwnDirectory, boolean exists) {
         if (!isOwnDirectory) {
-            return new Outcome(Errors.LOG_DIR_NOT_FOUND, "a broker has only one directory");
+            return new KafkaAdminOutcome(
+                    Errors.LOG_DIR_NOT_FOUND, "a broker has only one directory");
         }
-        return exists ? Outcome.DONE : ReplicaChanges.UNKNOWN;
+        return exists ? KafkaAdminOutcome.DONE : KafkaReplicaAdminSteps.UNKNOWN;
     }
 
-    private static AlterReplicaLogDirsResponseData response(Map<Partition, Outcome> outcomes) {
+    private static AlterReplicaLogDirsResponseData response(
+            Map<KafkaPartition, KafkaAdminOutcome> outcomes) {
         AlterReplicaLogDirsResponseData response = new AlterReplicaLogDirsResponseData();
-        ReplicaChanges.byTopic(
+        KafkaReplicaAdminSteps.byTopic(
                         outcomes,
                         (number, each) ->
                                 new AlterReplicaLogDirPartitionResult()

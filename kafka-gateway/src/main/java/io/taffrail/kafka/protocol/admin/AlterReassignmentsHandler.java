@@ -8,11 +8,11 @@ import io.taffrail.api.v1.PartitionLeader;
 import io.taffrail.api.v1.PartitionReassignment;
 import io.taffrail.api.v1.ReassignPartitionsRequest;
 import io.taffrail.api.v1.ReassignmentStatus;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Partition;
-import io.taffrail.kafka.cluster.Topics;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Outcome;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
+import io.taffrail.kafka.cluster.KafkaPartition;
+import io.taffrail.kafka.protocol.session.KafkaAdminOutcome;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.LogFailure;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -31,66 +31,68 @@ import org.apache.kafka.common.protocol.Errors;
  * AlterPartitionReassignments: starts and cancels moves of replicas. For the connection's thread.
  */
 public final class AlterReassignmentsHandler {
-    private final Call call;
+    private final KafkaCall call;
 
     /** Brokers for each partition, or empty to cancel its move. */
-    private final Map<Partition, Optional<List<Integer>>> targets = new LinkedHashMap<>();
+    private final Map<KafkaPartition, Optional<List<Integer>>> targets = new LinkedHashMap<>();
 
-    private final Map<Partition, Outcome> outcomes = new LinkedHashMap<>();
+    private final Map<KafkaPartition, KafkaAdminOutcome> outcomes = new LinkedHashMap<>();
 
-    private AlterReassignmentsHandler(Call call) {
+    private AlterReassignmentsHandler(KafkaCall call) {
         this.call = call;
     }
 
     public static CompletableFuture<AlterPartitionReassignmentsResponseData> answer(
-            AlterPartitionReassignmentsRequestData request, Call call) {
+            AlterPartitionReassignmentsRequestData request, KafkaCall call) {
         AlterReassignmentsHandler handler = new AlterReassignmentsHandler(call);
         for (var topic : request.topics()) {
             for (var each : topic.partitions()) {
                 handler.targets.put(
-                        new Partition(topic.name(), each.partitionIndex()),
+                        new KafkaPartition(topic.name(), each.partitionIndex()),
                         Optional.ofNullable(each.replicas()));
             }
         }
-        return Outcome.of(handler.run()).thenApply(handler::response);
+        return KafkaAdminOutcome.of(handler.run()).thenApply(handler::response);
     }
 
     private CompletableFuture<?> run() {
-        return ReplicaChanges.requireAllowed(call)
+        return KafkaReplicaAdminSteps.requireAllowed(call)
                 .thenCompose(allowed ->
-                        ReplicaChanges.partitionsOf(
-                                call, targets.keySet().stream().map(Partition::topic)))
-                .thenCombine(Topics.reassignments(call.caller()), this::refuseImpossible)
+                        KafkaReplicaAdminSteps.partitionsOf(
+                                call, targets.keySet().stream().map(KafkaPartition::topic)))
+                .thenCombine(
+                        GatewayTopicQueries.reassignments(call.caller()), this::refuseImpossible)
                 .thenCompose(possible ->
                         call.each(
-                                Lists.partition(possible, ReplicaChanges.PARTITIONS_IN_A_CALL),
+                                Lists.partition(
+                                        possible, KafkaReplicaAdminSteps.PARTITIONS_IN_A_CALL),
                                 this::send));
     }
 
     /**
      * Returns the other partitions. The cluster would refuse all of a call for one invalid list.
      */
-    private List<Partition> refuseImpossible(
-            Map<Partition, PartitionLeader> known, List<ReassignmentStatus> moves) {
-        Set<Partition> moving =
+    private List<KafkaPartition> refuseImpossible(
+            Map<KafkaPartition, PartitionLeader> known, List<ReassignmentStatus> moves) {
+        Set<KafkaPartition> moving =
                 moves.stream()
                         .map(each ->
-                                new Partition(
+                                new KafkaPartition(
                                         each.getPartition().getTopic(),
                                         each.getPartition().getPartition()))
                         .collect(Collectors.toSet());
         targets.forEach((partition, target) -> {
             if (!known.containsKey(partition)) {
-                outcomes.put(partition, ReplicaChanges.UNKNOWN);
+                outcomes.put(partition, KafkaReplicaAdminSteps.UNKNOWN);
             } else if (target.isEmpty() && !moving.contains(partition)) {
                 outcomes.put(
                         partition,
-                        new Outcome(
+                        new KafkaAdminOutcome(
                                 Errors.NO_REASSIGNMENT_IN_PROGRESS, "the partition is not moving"));
             } else if (target.filter(AlterReassignmentsHandler::isInvalid).isPresent()) {
                 outcomes.put(
                         partition,
-                        new Outcome(
+                        new KafkaAdminOutcome(
                                 Errors.INVALID_REPLICA_ASSIGNMENT,
                                 "the replicas must be at least one broker, and none twice"));
             }
@@ -105,11 +107,12 @@ public final class AlterReassignmentsHandler {
                 || brokers.stream().filter(id -> id >= 0).distinct().count() < brokers.size();
     }
 
-    private CompletableFuture<Void> send(List<Partition> partitions) {
+    private CompletableFuture<Void> send(List<KafkaPartition> partitions) {
         ReassignPartitionsRequest.Builder request = ReassignPartitionsRequest.newBuilder();
-        for (Partition partition : partitions) {
+        for (KafkaPartition partition : partitions) {
             PartitionReassignment.Builder move =
-                    request.addReassignmentsBuilder().setPartition(ReplicaChanges.ref(partition));
+                    request.addReassignmentsBuilder()
+                            .setPartition(KafkaReplicaAdminSteps.ref(partition));
             targets.get(partition)
                     .ifPresentOrElse(
                             brokers -> move.getTargetBuilder().addAllBrokerIds(brokers),
@@ -122,27 +125,29 @@ public final class AlterReassignmentsHandler {
                         outcomes.put(
                                 partitions.get(i),
                                 response.getResults(i).hasError()
-                                        ? refusal(Failures.of(response.getResults(i).getError()))
-                                        : Outcome.DONE);
+                                        ? refusal(
+                                                GatewayCallFailures.of(
+                                                        response.getResults(i).getError()))
+                                        : KafkaAdminOutcome.DONE);
                     }
                 });
     }
 
-    private static Outcome refusal(LogFailure why) {
+    private static KafkaAdminOutcome refusal(LogFailure why) {
         return switch (why.error()) {
             case INVALID_CONFIG, INVALID_ARGUMENT, UNKNOWN_BROKER ->
-                    new Outcome(Errors.INVALID_REPLICA_ASSIGNMENT, why.message());
-            default -> Outcome.of(why);
+                    new KafkaAdminOutcome(Errors.INVALID_REPLICA_ASSIGNMENT, why.message());
+            default -> KafkaAdminOutcome.of(why);
         };
     }
 
-    private AlterPartitionReassignmentsResponseData response(Outcome whole) {
+    private AlterPartitionReassignmentsResponseData response(KafkaAdminOutcome whole) {
         targets.keySet().forEach(partition -> outcomes.putIfAbsent(partition, whole));
         AlterPartitionReassignmentsResponseData response =
                 new AlterPartitionReassignmentsResponseData()
                         .setErrorCode(whole.code())
                         .setErrorMessage(whole.message());
-        ReplicaChanges.byTopic(
+        KafkaReplicaAdminSteps.byTopic(
                         outcomes,
                         (number, each) ->
                                 new ReassignablePartitionResponse()

@@ -7,10 +7,10 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.DescribeClusterRequest;
 import io.taffrail.api.v1.DescribeClusterResponse;
-import io.taffrail.kafka.cluster.Access;
-import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
 import io.taffrail.kafka.protocol.session.ApiVersionsHandler;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.LogError;
 import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
@@ -45,8 +45,9 @@ final class BrokerConfigs {
     private BrokerConfigs() {}
 
     /** Leaves out the defaults if the caller may not describe the cluster and its settings. */
-    static CompletableFuture<List<TopicConfigs.Shown>> describe(Call call, String brokerId) {
-        return Access.has(call.caller(), Permission.onCluster(Operation.DESCRIBE).forSettings())
+    static CompletableFuture<List<TopicConfigs.Shown>> describe(KafkaCall call, String brokerId) {
+        return GatewayAccessCalls.has(
+                        call.caller(), Permission.onCluster(Operation.DESCRIBE).forSettings())
                 .thenCompose(isAllowed ->
                         isAllowed
                                 ? call.caller()
@@ -57,14 +58,14 @@ final class BrokerConfigs {
                                                         .build())
                                 : completedFuture(DescribeClusterResponse.getDefaultInstance()))
                 .exceptionallyCompose(thrown ->
-                        Failures.of(thrown).error() == LogError.ACCESS_DENIED
+                        GatewayCallFailures.of(thrown).error() == LogError.ACCESS_DENIED
                                 ? completedFuture(DescribeClusterResponse.getDefaultInstance())
                                 : failedFuture(thrown))
                 .thenApply(cluster -> show(call, brokerId, cluster));
     }
 
     private static List<TopicConfigs.Shown> show(
-            Call call, String brokerId, DescribeClusterResponse cluster) {
+            KafkaCall call, String brokerId, DescribeClusterResponse cluster) {
         Map<String, Object> values = new TreeMap<>();
         values.put("auto.create.topics.enable", call.session.services.createsTopics());
         values.put("broker.id", brokerId);

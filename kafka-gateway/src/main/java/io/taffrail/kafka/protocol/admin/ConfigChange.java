@@ -13,11 +13,11 @@ import io.taffrail.api.v1.ConfigEntry;
 import io.taffrail.api.v1.ConfigSource;
 import io.taffrail.api.v1.DescribeClusterRequest;
 import io.taffrail.api.v1.TopicDescription;
-import io.taffrail.kafka.cluster.Access;
-import io.taffrail.kafka.cluster.Caller;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Topics;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayCaller;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -62,7 +62,7 @@ final class ConfigChange {
 
     /** Changes the settings of a resource, and completes with the failure if there is one. */
     static CompletableFuture<Optional<LogFailure>> alter(
-            Call call, byte type, String name, boolean validateOnly, Edit edit) {
+            KafkaCall call, byte type, String name, boolean validateOnly, Edit edit) {
         if (type != ConfigResource.Type.TOPIC.id()) {
             return completedFuture(
                     Optional.of(
@@ -70,14 +70,14 @@ final class ConfigChange {
                                             "Kafka's clients can change only the settings of topics")
                                     .failure()));
         }
-        Caller caller = call.caller();
-        return Topics.settings(caller, name)
+        GatewayCaller caller = call.caller();
+        return GatewayTopicQueries.settings(caller, name)
                 .thenCompose(before -> new ConfigChange().alter(caller, before, validateOnly, edit))
-                .handle((done, thrown) -> Optional.ofNullable(thrown).map(Failures::of));
+                .handle((done, thrown) -> Optional.ofNullable(thrown).map(GatewayCallFailures::of));
     }
 
     private CompletableFuture<AlterTopicConfigResponse> alter(
-            Caller caller, TopicDescription before, boolean validateOnly, Edit edit) {
+            GatewayCaller caller, TopicDescription before, boolean validateOnly, Edit edit) {
         present = before;
         try {
             edit.apply(this, before);
@@ -106,7 +106,7 @@ final class ConfigChange {
      * In Kafka, a removed setting takes the brokers' present default. Here it takes the one from
      * the topic's creation (P32), which Kafka's clients cannot see, and which may keep less.
      */
-    private CompletableFuture<Void> requireKnownDefaults(Caller caller) {
+    private CompletableFuture<Void> requireKnownDefaults(GatewayCaller caller) {
         List<ConfigEntry> ending =
                 present.getConfigsList().stream()
                         .filter(each ->
@@ -122,13 +122,13 @@ final class ConfigChange {
             return completedFuture(null);
         }
         // The owner of a topic may not see the cluster's defaults, and so expects none.
-        return Access.has(caller, Permission.onCluster(Operation.DESCRIBE))
+        return GatewayAccessCalls.has(caller, Permission.onCluster(Operation.DESCRIBE))
                 .thenCompose(maySee ->
                         maySee ? requireSameDefaults(caller, ending) : completedFuture(null));
     }
 
     private static CompletableFuture<Void> requireSameDefaults(
-            Caller caller, List<ConfigEntry> ending) {
+            GatewayCaller caller, List<ConfigEntry> ending) {
         return caller.call(
                         AdminServiceGrpc.getDescribeClusterMethod(),
                         DescribeClusterRequest.newBuilder().setIncludeDefaults(true).build())
@@ -164,7 +164,7 @@ final class ConfigChange {
         }
         return call.apply(values)
                 .exceptionallyCompose(thrown -> {
-                    LogFailure failure = Failures.of(thrown);
+                    LogFailure failure = GatewayCallFailures.of(thrown);
                     // No other invalid setting has a limit in its metadata.
                     if (failure.error() != LogError.INVALID_CONFIG
                             || !failure.metadata().containsKey("limit")) {

@@ -6,10 +6,10 @@ import io.taffrail.api.v1.CreatePartitionsRequest;
 import io.taffrail.api.v1.DescribeTopicRequest;
 import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.api.v1.TopicDescription;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Topics;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.config.TopicSetting;
 import java.util.List;
@@ -29,7 +29,7 @@ public final class CreatePartitionsHandler {
     private CreatePartitionsHandler() {}
 
     public static CompletableFuture<CreatePartitionsResponseData> answer(
-            CreatePartitionsRequestData request, Call call) {
+            CreatePartitionsRequestData request, KafkaCall call) {
         return call.each(
                         request.topics(),
                         topic ->
@@ -43,7 +43,7 @@ public final class CreatePartitionsHandler {
     }
 
     private static CompletableFuture<CreatePartitionsTopicResult> grow(
-            Call call, CreatePartitionsTopic topic, boolean validateOnly) {
+            KafkaCall call, CreatePartitionsTopic topic, boolean validateOnly) {
         CreatePartitionsTopicResult result =
                 new CreatePartitionsTopicResult().setName(topic.name());
         List<ReplicaAssignment> assignments =
@@ -66,7 +66,7 @@ public final class CreatePartitionsHandler {
                         .setPartitionCount(topic.count())
                         .addAllAssignments(assignments)
                         .setValidateOnly(validateOnly);
-        return Topics.describe(
+        return GatewayTopicQueries.describe(
                         call.caller(), DescribeTopicRequest.newBuilder().setTopic(topic.name()))
                 .thenCompose(found ->
                         call.caller()
@@ -77,7 +77,7 @@ public final class CreatePartitionsHandler {
                                                 .build()))
                 .handle((added, thrown) -> {
                     if (thrown != null) {
-                        return refused(result, Failures.of(thrown));
+                        return refused(result, GatewayCallFailures.of(thrown));
                     }
                     return added.getPartitionsCount() > 0
                             ? result

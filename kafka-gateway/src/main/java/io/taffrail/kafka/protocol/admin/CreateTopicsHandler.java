@@ -6,18 +6,18 @@ import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.api.v1.WatchTopicsResponse;
-import io.taffrail.kafka.cluster.Access;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Topics;
-import io.taffrail.kafka.coordinator.Peers;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
+import io.taffrail.kafka.coordinator.GatewayPeers;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
 import io.taffrail.kafka.protocol.session.InternalTopics;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.kafka.protocol.session.TopicIds;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
-import io.taffrail.model.access.Rights;
+import io.taffrail.model.access.PrincipalRights;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -50,7 +50,7 @@ public final class CreateTopicsHandler {
     private CreateTopicsHandler() {}
 
     public static CompletableFuture<CreateTopicsResponseData> answer(
-            CreateTopicsRequestData request, Call call) {
+            CreateTopicsRequestData request, KafkaCall call) {
         Map<String, List<CreatableTopic>> byName =
                 request.topics().stream()
                         .collect(
@@ -59,8 +59,8 @@ public final class CreateTopicsHandler {
                                         LinkedHashMap::new,
                                         Collectors.toList()));
         // These come first, so that no failure follows the creation.
-        CompletableFuture<Rights> rights = Access.rights(call.caller());
-        return rights.thenCompose(_ -> Topics.leaders(call.caller(), List.of()))
+        CompletableFuture<PrincipalRights> rights = GatewayAccessCalls.rights(call.caller());
+        return rights.thenCompose(_ -> GatewayTopicQueries.leaders(call.caller(), List.of()))
                 .thenCompose(cluster ->
                         call.each(
                                 byName.values(),
@@ -75,7 +75,7 @@ public final class CreateTopicsHandler {
     }
 
     private static CreateTopicsResponseData response(
-            List<CreatableTopicResult> results, Rights rights) {
+            List<CreatableTopicResult> results, PrincipalRights rights) {
         return new CreateTopicsResponseData()
                 .setTopics(
                         new CreatableTopicResultCollection(
@@ -83,7 +83,7 @@ public final class CreateTopicsHandler {
     }
 
     /** Without DescribeConfigs, Kafka also hides the numbers of partitions and replicas. */
-    private static CreatableTopicResult shown(CreatableTopicResult result, Rights rights) {
+    private static CreatableTopicResult shown(CreatableTopicResult result, PrincipalRights rights) {
         return result.errorCode() != Errors.NONE.code()
                         || rights.allows(
                                 Permission.onTopic(Operation.DESCRIBE, result.name()).forSettings())
@@ -95,7 +95,7 @@ public final class CreateTopicsHandler {
     }
 
     private static CompletableFuture<CreatableTopicResult> createOnce(
-            Call call,
+            KafkaCall call,
             WatchTopicsResponse cluster,
             List<CreatableTopic> named,
             boolean validateOnly) {
@@ -106,7 +106,10 @@ public final class CreateTopicsHandler {
     }
 
     private static CompletableFuture<CreatableTopicResult> create(
-            Call call, WatchTopicsResponse cluster, CreatableTopic topic, boolean validateOnly) {
+            KafkaCall call,
+            WatchTopicsResponse cluster,
+            CreatableTopic topic,
+            boolean validateOnly) {
         if (!Topic.isValid(topic.name()) || topic.name().length() > MAX_NAME_CHARS) {
             return refusal(
                     Errors.INVALID_TOPIC_EXCEPTION,
@@ -168,8 +171,8 @@ public final class CreateTopicsHandler {
                 })
                 .exceptionallyCompose(thrown ->
                         refusal(
-                                KafkaErrors.ofTopic(Failures.of(thrown)),
-                                Failures.of(thrown).message()));
+                                KafkaErrors.ofTopic(GatewayCallFailures.of(thrown)),
+                                GatewayCallFailures.of(thrown).message()));
     }
 
     /**
@@ -177,7 +180,7 @@ public final class CreateTopicsHandler {
      * brokers.
      */
     private static void warnOfFewReplicas(
-            Peers peers, WatchTopicsResponse cluster, CreateTopicRequest wish) {
+            GatewayPeers peers, WatchTopicsResponse cluster, CreateTopicRequest wish) {
         int seen = peers.topology(cluster).alive().size();
         int safe = Math.min(SAFE_REPLICAS, cluster.getBrokersCount());
         if (!wish.getValidateOnly() && wish.getReplicationFactor() == seen && seen < safe) {

@@ -8,10 +8,10 @@ import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.DeleteRecordsRequest;
 import io.taffrail.api.v1.DeleteRecordsTarget;
 import io.taffrail.api.v1.PartitionRef;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Topics;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.config.TopicSetting;
 import java.util.ArrayList;
@@ -34,7 +34,7 @@ public final class DeleteRecordsHandler {
     private DeleteRecordsHandler() {}
 
     public static CompletableFuture<DeleteRecordsResponseData> answer(
-            DeleteRecordsRequestData request, Call call) {
+            DeleteRecordsRequestData request, KafkaCall call) {
         Set<String> compacted = new HashSet<>();
         return call.each(
                         request.topics(),
@@ -45,19 +45,19 @@ public final class DeleteRecordsHandler {
     }
 
     /** Leaves a refusal of the topic to the deletion, which names its error. */
-    private static CompletableFuture<Boolean> isOnlyCompacted(Call call, String topic) {
-        return Topics.describe(call.caller(), topic)
+    private static CompletableFuture<Boolean> isOnlyCompacted(KafkaCall call, String topic) {
+        return GatewayTopicQueries.describe(call.caller(), topic)
                 .thenApply(found ->
                         !TopicConfigs.valueOf(found, TopicSetting.CLEANUP_POLICY.key())
                                 .contains("delete"))
                 .exceptionallyCompose(thrown ->
-                        Failures.passes(Failures.of(thrown))
+                        GatewayCallFailures.passes(GatewayCallFailures.of(thrown))
                                 ? failedFuture(thrown)
                                 : completedFuture(false));
     }
 
     private static CompletableFuture<DeleteRecordsResponseData> delete(
-            DeleteRecordsRequestData request, Call call, Set<String> compacted) {
+            DeleteRecordsRequestData request, KafkaCall call, Set<String> compacted) {
         DeleteRecordsResponseData response = new DeleteRecordsResponseData();
         DeleteRecordsRequest.Builder wish = DeleteRecordsRequest.newBuilder();
         List<DeleteRecordsPartitionResult> pending = new ArrayList<>();
@@ -100,11 +100,12 @@ public final class DeleteRecordsHandler {
                         } else {
                             LogFailure failure =
                                     thrown == null
-                                            ? Failures.of(deleted.getResults(i).getError())
-                                            : Failures.of(thrown);
+                                            ? GatewayCallFailures.of(
+                                                    deleted.getResults(i).getError())
+                                            : GatewayCallFailures.of(thrown);
                             pending.get(i)
                                     .setErrorCode(
-                                            (Failures.passes(failure)
+                                            (GatewayCallFailures.passes(failure)
                                                             ? KafkaErrors.ofPartition(failure)
                                                             : KafkaErrors.ofTopic(failure))
                                                     .code());

@@ -5,9 +5,9 @@ import com.google.common.collect.Iterables;
 import com.google.common.collect.Lists;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.DeleteTopicRequest;
-import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.kafka.protocol.session.TopicIds;
 import io.taffrail.model.LogFailure;
 import java.time.Duration;
@@ -30,7 +30,7 @@ public final class DeleteTopicsHandler {
     private DeleteTopicsHandler() {}
 
     public static CompletableFuture<DeleteTopicsResponseData> answer(
-            DeleteTopicsRequestData request, Call call) {
+            DeleteTopicsRequestData request, KafkaCall call) {
         List<DeleteTopicState> topics = new ArrayList<>(request.topics());
         request.topicNames().forEach(name -> topics.add(new DeleteTopicState().setName(name)));
         Duration timeout = Duration.ofMillis(Math.max(request.timeoutMs(), LEAST_TIMEOUT_MS));
@@ -56,7 +56,7 @@ public final class DeleteTopicsHandler {
     }
 
     private static CompletableFuture<DeletableTopicResult> delete(
-            Call call, DeleteTopicState topic, Duration timeout) {
+            KafkaCall call, DeleteTopicState topic, Duration timeout) {
         DeletableTopicResult result =
                 new DeletableTopicResult().setName(topic.name()).setTopicId(topic.topicId());
         CompletableFuture<DeleteTopicRequest.Builder> named =
@@ -79,7 +79,7 @@ public final class DeleteTopicsHandler {
                                                 .setTopicId(
                                                         TopicIds.toKafka(deleted.getTopicId()))))
                 .exceptionally(thrown -> {
-                    LogFailure failure = Failures.of(thrown);
+                    LogFailure failure = GatewayCallFailures.of(thrown);
                     return result.setErrorCode(
                                     (topic.name() == null
                                                     ? TopicIds.errorOf(failure)

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol.admin;
 
-import io.taffrail.kafka.cluster.Topics;
-import io.taffrail.kafka.coordinator.Topology;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
+import io.taffrail.kafka.coordinator.KafkaBrokerTopology;
 import io.taffrail.kafka.protocol.session.AuthorizedOperations;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
@@ -18,7 +18,7 @@ public final class DescribeClusterHandler {
     private DescribeClusterHandler() {}
 
     public static CompletableFuture<DescribeClusterResponseData> answer(
-            DescribeClusterRequestData request, Call call) {
+            DescribeClusterRequestData request, KafkaCall call) {
         DescribeClusterResponseData response = new DescribeClusterResponseData();
         if (request.endpointType() != response.endpointType()) {
             return CompletableFuture.completedFuture(
@@ -28,16 +28,16 @@ public final class DescribeClusterHandler {
         return AuthorizedOperations.ifAsked(
                 request.includeClusterAuthorizedOperations(),
                 call,
-                Topics.leaders(call.caller(), List.of())
+                GatewayTopicQueries.leaders(call.caller(), List.of())
                         .thenApply(state ->
                                 describe(call.peers().topology(state))
                                         .setClusterId(state.getClusterId())),
                 (allowed, cluster) -> cluster.setClusterAuthorizedOperations(allowed.onCluster()));
     }
 
-    private static DescribeClusterResponseData describe(Topology topology) {
+    private static DescribeClusterResponseData describe(KafkaBrokerTopology topology) {
         DescribeClusterResponseData response = new DescribeClusterResponseData();
-        for (Topology.Node node : topology.alive()) {
+        for (KafkaBrokerTopology.Node node : topology.alive()) {
             response.brokers()
                     .add(
                             new DescribeClusterBroker()

@@ -3,10 +3,10 @@ package io.taffrail.kafka.protocol.admin;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Topics;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
@@ -23,7 +23,7 @@ public final class DescribeConfigsHandler {
     private DescribeConfigsHandler() {}
 
     public static CompletableFuture<DescribeConfigsResponseData> answer(
-            DescribeConfigsRequestData request, Call call) {
+            DescribeConfigsRequestData request, KafkaCall call) {
         return call.each(
                         request.resources(),
                         resource -> describe(call, resource, request.includeDocumentation()))
@@ -31,7 +31,7 @@ public final class DescribeConfigsHandler {
     }
 
     private static CompletableFuture<DescribeConfigsResult> describe(
-            Call call, DescribeConfigsResource resource, boolean documented) {
+            KafkaCall call, DescribeConfigsResource resource, boolean documented) {
         DescribeConfigsResult result =
                 new DescribeConfigsResult()
                         .setResourceType(resource.resourceType())
@@ -44,15 +44,16 @@ public final class DescribeConfigsHandler {
                 .thenApply(named ->
                         result.setConfigs(named.map(each -> entry(each, documented)).toList()))
                 .exceptionally(thrown ->
-                        result.setErrorCode(KafkaErrors.ofTopic(Failures.of(thrown)).code())
-                                .setErrorMessage(Failures.of(thrown).message()));
+                        result.setErrorCode(
+                                        KafkaErrors.ofTopic(GatewayCallFailures.of(thrown)).code())
+                                .setErrorMessage(GatewayCallFailures.of(thrown).message()));
     }
 
     private static CompletableFuture<List<TopicConfigs.Shown>> settings(
-            Call call, DescribeConfigsResource resource) {
+            KafkaCall call, DescribeConfigsResource resource) {
         String name = resource.resourceName();
         if (resource.resourceType() == ConfigResource.Type.TOPIC.id()) {
-            return Topics.settings(call.caller(), name).thenApply(TopicConfigs::show);
+            return GatewayTopicQueries.settings(call.caller(), name).thenApply(TopicConfigs::show);
         }
         // An empty name means the defaults that were changed while the brokers ran.
         return resource.resourceType() == ConfigResource.Type.BROKER.id() && !name.isEmpty()

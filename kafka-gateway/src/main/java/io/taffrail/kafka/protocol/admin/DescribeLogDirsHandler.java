@@ -9,11 +9,11 @@ import io.taffrail.api.v1.DescribeBrokerRequest;
 import io.taffrail.api.v1.PartitionDescription;
 import io.taffrail.api.v1.ReplicaDescription;
 import io.taffrail.api.v1.ReplicaProgress;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Topics;
-import io.taffrail.kafka.coordinator.Topology;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
+import io.taffrail.kafka.coordinator.KafkaBrokerTopology;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.LogError;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -32,11 +32,11 @@ import org.apache.kafka.common.message.DescribeLogDirsResponseData.DescribeLogDi
  * of its leader's log.
  */
 public final class DescribeLogDirsHandler {
-    private final Call call;
+    private final KafkaCall call;
     private final boolean wantsAll;
     private final Map<String, Set<Integer>> named = new LinkedHashMap<>();
 
-    private DescribeLogDirsHandler(DescribeLogDirsRequestData request, Call call) {
+    private DescribeLogDirsHandler(DescribeLogDirsRequestData request, KafkaCall call) {
         this.call = call;
         this.wantsAll = request.topics() == null;
         if (!wantsAll) {
@@ -46,7 +46,7 @@ public final class DescribeLogDirsHandler {
     }
 
     public static CompletableFuture<DescribeLogDirsResponseData> answer(
-            DescribeLogDirsRequestData request, Call call) {
+            DescribeLogDirsRequestData request, KafkaCall call) {
         DescribeLogDirsHandler handler = new DescribeLogDirsHandler(request, call);
         DescribeLogDirsResponseData response = new DescribeLogDirsResponseData();
         return directory(call)
@@ -56,11 +56,12 @@ public final class DescribeLogDirsHandler {
                                 .thenApply(directory::setTopics))
                 .thenApply(directory -> response.setResults(List.of(directory)))
                 .exceptionally(thrown ->
-                        response.setErrorCode(KafkaErrors.ofCluster(Failures.of(thrown)).code()));
+                        response.setErrorCode(
+                                KafkaErrors.ofCluster(GatewayCallFailures.of(thrown)).code()));
     }
 
     /** Returns the directory of this broker, without its replicas. */
-    static CompletableFuture<DescribeLogDirsResult> directory(Call call) {
+    static CompletableFuture<DescribeLogDirsResult> directory(KafkaCall call) {
         if (!call.peers().areBrokers()) {
             return completedFuture(new DescribeLogDirsResult().setLogDir("/taffrail"));
         }
@@ -78,8 +79,8 @@ public final class DescribeLogDirsHandler {
                                 .setUsableBytes(own.getFreeBytes()));
     }
 
-    private CompletableFuture<List<DescribeLogDirsTopic>> topics(Topology topology) {
-        return Topics.names(call.caller())
+    private CompletableFuture<List<DescribeLogDirsTopic>> topics(KafkaBrokerTopology topology) {
+        return GatewayTopicQueries.names(call.caller())
                 .thenApply(names ->
                         names.stream().filter(name -> wantsAll || named.containsKey(name)).toList())
                 .thenCompose(names -> call.each(names, name -> topic(name, topology)))
@@ -87,17 +88,18 @@ public final class DescribeLogDirsHandler {
                         topics.stream().filter(topic -> !topic.partitions().isEmpty()).toList());
     }
 
-    private CompletableFuture<DescribeLogDirsTopic> topic(String name, Topology topology) {
-        return Topics.progress(call.caller(), name)
+    private CompletableFuture<DescribeLogDirsTopic> topic(
+            String name, KafkaBrokerTopology topology) {
+        return GatewayTopicQueries.progress(call.caller(), name)
                 .exceptionallyCompose(thrown ->
-                        Failures.of(thrown).error() == LogError.UNKNOWN_TOPIC
+                        GatewayCallFailures.of(thrown).error() == LogError.UNKNOWN_TOPIC
                                 ? completedFuture(List.of())
                                 : failedFuture(thrown))
                 .thenApply(partitions -> topic(name, partitions, topology));
     }
 
     private DescribeLogDirsTopic topic(
-            String name, List<PartitionDescription> partitions, Topology topology) {
+            String name, List<PartitionDescription> partitions, KafkaBrokerTopology topology) {
         DescribeLogDirsTopic topic = new DescribeLogDirsTopic().setName(name);
         for (PartitionDescription partition : partitions) {
             int number = partition.getPartition();

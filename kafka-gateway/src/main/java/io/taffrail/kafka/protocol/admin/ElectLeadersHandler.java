@@ -11,11 +11,11 @@ import io.taffrail.api.v1.ElectLeadersResult;
 import io.taffrail.api.v1.ElectionType;
 import io.taffrail.api.v1.PartitionLeader;
 import io.taffrail.api.v1.PartitionRef;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Partition;
-import io.taffrail.kafka.cluster.Topics;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Outcome;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
+import io.taffrail.kafka.cluster.KafkaPartition;
+import io.taffrail.kafka.protocol.session.KafkaAdminOutcome;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -38,18 +38,19 @@ import org.apache.kafka.common.protocol.Errors;
 public final class ElectLeadersHandler {
     private static final byte PREFERRED = 0;
     private static final byte UNCLEAN = 1;
-    private static final Outcome NOT_NEEDED =
-            new Outcome(Errors.ELECTION_NOT_NEEDED, "the partition has that leader already");
+    private static final KafkaAdminOutcome NOT_NEEDED =
+            new KafkaAdminOutcome(
+                    Errors.ELECTION_NOT_NEEDED, "the partition has that leader already");
 
-    private final Call call;
+    private final KafkaCall call;
     private final byte type;
 
     /** Empty if the request is for all partitions that need it. */
-    private final Optional<List<Partition>> named;
+    private final Optional<List<KafkaPartition>> named;
 
-    private final Map<Partition, Outcome> outcomes = new LinkedHashMap<>();
+    private final Map<KafkaPartition, KafkaAdminOutcome> outcomes = new LinkedHashMap<>();
 
-    private ElectLeadersHandler(ElectLeadersRequestData request, Call call) {
+    private ElectLeadersHandler(ElectLeadersRequestData request, KafkaCall call) {
         this.call = call;
         this.type = request.electionType();
         this.named =
@@ -59,16 +60,16 @@ public final class ElectLeadersHandler {
                                         .flatMap(topic ->
                                                 topic.partitions().stream()
                                                         .map(number ->
-                                                                new Partition(
+                                                                new KafkaPartition(
                                                                         topic.topic(), number)))
                                         .distinct()
                                         .toList());
     }
 
     public static CompletableFuture<ElectLeadersResponseData> answer(
-            ElectLeadersRequestData request, Call call) {
+            ElectLeadersRequestData request, KafkaCall call) {
         ElectLeadersHandler handler = new ElectLeadersHandler(request, call);
-        return Outcome.of(handler.run()).thenApply(handler::response);
+        return KafkaAdminOutcome.of(handler.run()).thenApply(handler::response);
     }
 
     private CompletableFuture<?> run() {
@@ -77,35 +78,35 @@ public final class ElectLeadersHandler {
                     RefusedException.invalidArgument(
                             "election_type", "there is no election type " + type));
         }
-        return ReplicaChanges.requireAllowed(call)
+        return KafkaReplicaAdminSteps.requireAllowed(call)
                 .thenCompose(allowed ->
                         named.isPresent()
                                 ? completedFuture(
-                                        named.get().stream().map(Partition::topic).toList())
-                                : Topics.names(call.caller()))
-                .thenCompose(topics -> ReplicaChanges.partitionsOf(call, topics.stream()))
+                                        named.get().stream().map(KafkaPartition::topic).toList())
+                                : GatewayTopicQueries.names(call.caller()))
+                .thenCompose(topics -> KafkaReplicaAdminSteps.partitionsOf(call, topics.stream()))
                 .thenCompose(known -> call.each(elections(known), this::send));
     }
 
     /** Returns the calls for the partitions that need one, and notes the outcomes of the others. */
-    private List<ElectLeadersRequest> elections(Map<Partition, PartitionLeader> known) {
+    private List<ElectLeadersRequest> elections(Map<KafkaPartition, PartitionLeader> known) {
         Map<Integer, List<PartitionRef>> byFirstReplica = new LinkedHashMap<>();
-        for (Partition partition : named.orElseGet(() -> List.copyOf(known.keySet()))) {
+        for (KafkaPartition partition : named.orElseGet(() -> List.copyOf(known.keySet()))) {
             PartitionLeader state = known.get(partition);
             if (state == null) {
-                outcomes.put(partition, ReplicaChanges.UNKNOWN);
+                outcomes.put(partition, KafkaReplicaAdminSteps.UNKNOWN);
             } else if (!state.hasLeaderId()
                     || (type == PREFERRED && state.getLeaderId() != state.getReplicaIds(0))) {
                 byFirstReplica
                         .computeIfAbsent(state.getReplicaIds(0), first -> new ArrayList<>())
-                        .add(ReplicaChanges.ref(partition));
+                        .add(KafkaReplicaAdminSteps.ref(partition));
             } else if (named.isPresent()) {
                 outcomes.put(partition, NOT_NEEDED);
             }
         }
         List<ElectLeadersRequest> requests = new ArrayList<>();
         byFirstReplica.forEach((broker, all) ->
-                Lists.partition(all, ReplicaChanges.PARTITIONS_IN_A_CALL)
+                Lists.partition(all, KafkaReplicaAdminSteps.PARTITIONS_IN_A_CALL)
                         .forEach(some -> requests.add(election(broker, some))));
         return requests;
     }
@@ -126,31 +127,31 @@ public final class ElectLeadersHandler {
                     for (int i = 0; i < request.getPartitionsCount(); i++) {
                         PartitionRef asked = request.getPartitions(i);
                         outcomes.put(
-                                new Partition(asked.getTopic(), asked.getPartition()),
+                                new KafkaPartition(asked.getTopic(), asked.getPartition()),
                                 outcome(response.getResults(i)));
                     }
                 });
     }
 
-    private Outcome outcome(ElectLeadersResult result) {
+    private KafkaAdminOutcome outcome(ElectLeadersResult result) {
         if (!result.hasError()) {
-            return result.getChanged() ? Outcome.DONE : NOT_NEEDED;
+            return result.getChanged() ? KafkaAdminOutcome.DONE : NOT_NEEDED;
         }
-        LogFailure why = Failures.of(result.getError());
+        LogFailure why = GatewayCallFailures.of(result.getError());
         return why.error() == LogError.UNKNOWN_TOPIC
-                ? ReplicaChanges.UNKNOWN
-                : new Outcome(
+                ? KafkaReplicaAdminSteps.UNKNOWN
+                : new KafkaAdminOutcome(
                         type == PREFERRED
                                 ? Errors.PREFERRED_LEADER_NOT_AVAILABLE
                                 : Errors.ELIGIBLE_LEADERS_NOT_AVAILABLE,
                         why.message());
     }
 
-    private ElectLeadersResponseData response(Outcome whole) {
+    private ElectLeadersResponseData response(KafkaAdminOutcome whole) {
         named.ifPresent(all -> all.forEach(partition -> outcomes.putIfAbsent(partition, whole)));
         ElectLeadersResponseData response =
                 new ElectLeadersResponseData().setErrorCode(call.version() == 0 ? 0 : whole.code());
-        ReplicaChanges.byTopic(
+        KafkaReplicaAdminSteps.byTopic(
                         outcomes,
                         (number, each) ->
                                 new PartitionResult()

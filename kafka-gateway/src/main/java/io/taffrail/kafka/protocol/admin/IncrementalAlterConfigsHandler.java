@@ -5,10 +5,10 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.common.base.Splitter;
 import io.taffrail.api.v1.TopicDescription;
-import io.taffrail.kafka.cluster.Access;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Outcome;
+import io.taffrail.kafka.protocol.session.KafkaAdminOutcome;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.config.TopicSetting;
@@ -39,7 +39,7 @@ public final class IncrementalAlterConfigsHandler {
     private IncrementalAlterConfigsHandler() {}
 
     public static CompletableFuture<IncrementalAlterConfigsResponseData> answer(
-            IncrementalAlterConfigsRequestData request, Call call) {
+            IncrementalAlterConfigsRequestData request, KafkaCall call) {
         return call.each(
                         request.resources(),
                         resource -> alter(call, resource, request.validateOnly()))
@@ -47,7 +47,7 @@ public final class IncrementalAlterConfigsHandler {
     }
 
     private static CompletableFuture<AlterConfigsResourceResponse> alter(
-            Call call, AlterConfigsResource resource, boolean validateOnly) {
+            KafkaCall call, AlterConfigsResource resource, boolean validateOnly) {
         AlterConfigsResourceResponse result =
                 new AlterConfigsResourceResponse()
                         .setResourceType(resource.resourceType())
@@ -76,11 +76,12 @@ public final class IncrementalAlterConfigsHandler {
     /**
      * Lets the tool for reassignments remove throttles, which it does even if it has set none (A1).
      */
-    private static CompletableFuture<Outcome> throttle(Call call, AlterConfigsResource broker) {
+    private static CompletableFuture<KafkaAdminOutcome> throttle(
+            KafkaCall call, AlterConfigsResource broker) {
         return broker.configs().stream().allMatch(config -> config.configOperation() == DELETE)
-                ? Outcome.of(Access.requireRightToSettings(call.caller()))
+                ? KafkaAdminOutcome.of(GatewayAccessCalls.requireRightToSettings(call.caller()))
                 : completedFuture(
-                        new Outcome(
+                        new KafkaAdminOutcome(
                                 Errors.INVALID_CONFIG,
                                 "a broker has no throttle of its own: start the moves without one, and limit them with 'taffrail cluster reassign --throttle'"));
     }

@@ -2,11 +2,11 @@
 package io.taffrail.kafka.protocol.admin;
 
 import io.taffrail.api.v1.ReassignmentStatus;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Partition;
-import io.taffrail.kafka.cluster.Topics;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
+import io.taffrail.kafka.cluster.KafkaPartition;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -24,29 +24,31 @@ public final class ListPartitionReassignmentsHandler {
     private ListPartitionReassignmentsHandler() {}
 
     public static CompletableFuture<ListPartitionReassignmentsResponseData> answer(
-            ListPartitionReassignmentsRequestData request, Call call) {
+            ListPartitionReassignmentsRequestData request, KafkaCall call) {
         ListPartitionReassignmentsResponseData response =
                 new ListPartitionReassignmentsResponseData().setErrorMessage(null);
-        return Topics.reassignments(call.caller())
+        return GatewayTopicQueries.reassignments(call.caller())
                 .thenApply(moves -> response.setTopics(byTopic(request, moves)))
                 .exceptionally(thrown ->
-                        response.setErrorCode(KafkaErrors.ofCluster(Failures.of(thrown)).code())
-                                .setErrorMessage(Failures.of(thrown).message()));
+                        response.setErrorCode(
+                                        KafkaErrors.ofCluster(GatewayCallFailures.of(thrown))
+                                                .code())
+                                .setErrorMessage(GatewayCallFailures.of(thrown).message()));
     }
 
     private static List<OngoingTopicReassignment> byTopic(
             ListPartitionReassignmentsRequestData request, List<ReassignmentStatus> moves) {
-        Set<Partition> named = new HashSet<>();
+        Set<KafkaPartition> named = new HashSet<>();
         if (request.topics() != null) {
             for (ListPartitionReassignmentsTopics topic : request.topics()) {
                 topic.partitionIndexes()
-                        .forEach(number -> named.add(new Partition(topic.name(), number)));
+                        .forEach(number -> named.add(new KafkaPartition(topic.name(), number)));
             }
         }
         Map<String, OngoingTopicReassignment> topics = new LinkedHashMap<>();
         for (ReassignmentStatus move : moves) {
-            Partition partition =
-                    new Partition(
+            KafkaPartition partition =
+                    new KafkaPartition(
                             move.getPartition().getTopic(), move.getPartition().getPartition());
             if (request.topics() == null || named.contains(partition)) {
                 topics.computeIfAbsent(partition.topic(), new OngoingTopicReassignment()::setName)

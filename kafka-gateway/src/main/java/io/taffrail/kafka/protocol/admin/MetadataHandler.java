@@ -7,14 +7,14 @@ import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.PartitionLeader;
 import io.taffrail.api.v1.TopicLeaders;
 import io.taffrail.api.v1.WatchTopicsResponse;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Topics;
-import io.taffrail.kafka.coordinator.Peers;
-import io.taffrail.kafka.coordinator.Topology;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
+import io.taffrail.kafka.coordinator.GatewayPeers;
+import io.taffrail.kafka.coordinator.KafkaBrokerTopology;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
 import io.taffrail.kafka.protocol.session.AuthorizedOperations;
-import io.taffrail.kafka.protocol.session.Call;
 import io.taffrail.kafka.protocol.session.InternalTopics;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.kafka.protocol.session.TopicIds;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -48,7 +48,7 @@ public final class MetadataHandler {
     private MetadataHandler() {}
 
     public static CompletableFuture<MetadataResponseData> answer(
-            MetadataRequestData request, Call call) {
+            MetadataRequestData request, KafkaCall call) {
         return AuthorizedOperations.ifAsked(
                 request.includeTopicAuthorizedOperations()
                         || request.includeClusterAuthorizedOperations(),
@@ -69,9 +69,9 @@ public final class MetadataHandler {
     }
 
     private static CompletableFuture<MetadataResponseData> find(
-            MetadataRequestData request, Call call) {
+            MetadataRequestData request, KafkaCall call) {
         if (request.topics() == null || (request.topics().isEmpty() && call.version() == 0)) {
-            return Topics.names(call.caller())
+            return GatewayTopicQueries.names(call.caller())
                     .thenApply(names ->
                             names.stream().filter(name -> !InternalTopics.contains(name)).toList())
                     .thenCompose(names -> describe(call, names))
@@ -126,7 +126,7 @@ public final class MetadataHandler {
         return failed(name, Errors.UNKNOWN_TOPIC_OR_PARTITION);
     }
 
-    private static void hintAtCreation(MetadataResponseData response, Call call) {
+    private static void hintAtCreation(MetadataResponseData response, KafkaCall call) {
         for (MetadataResponseTopic topic : response.topics()) {
             if (topic.errorCode() == Errors.UNKNOWN_TOPIC_OR_PARTITION.code()
                     && HINTS.tryAcquire()) {
@@ -140,14 +140,15 @@ public final class MetadataHandler {
         }
     }
 
-    private static CompletableFuture<MetadataResponseData> describe(Call call, List<String> names) {
-        return Topics.leaders(call.caller(), names)
+    private static CompletableFuture<MetadataResponseData> describe(
+            KafkaCall call, List<String> names) {
+        return GatewayTopicQueries.leaders(call.caller(), names)
                 .thenApply(state -> response(names, state, call.peers()));
     }
 
     private static MetadataResponseData response(
-            List<String> names, WatchTopicsResponse state, Peers peers) {
-        Topology topology = peers.topology(state);
+            List<String> names, WatchTopicsResponse state, GatewayPeers peers) {
+        KafkaBrokerTopology topology = peers.topology(state);
         MetadataResponseData response =
                 new MetadataResponseData()
                         .setClusterId(state.getClusterId())
@@ -169,7 +170,7 @@ public final class MetadataHandler {
         return response;
     }
 
-    private static MetadataResponseBroker broker(Topology.Node node) {
+    private static MetadataResponseBroker broker(KafkaBrokerTopology.Node node) {
         return new MetadataResponseBroker()
                 .setNodeId(node.id())
                 .setRack(node.rack())
@@ -178,7 +179,7 @@ public final class MetadataHandler {
     }
 
     private static MetadataResponseTopic topic(
-            TopicLeaders topic, Topology topology, boolean areBrokers) {
+            TopicLeaders topic, KafkaBrokerTopology topology, boolean areBrokers) {
         MetadataResponseTopic described =
                 new MetadataResponseTopic()
                         .setName(topic.getTopic())
@@ -209,11 +210,11 @@ public final class MetadataHandler {
      * protocol.
      */
     private static MetadataResponsePartition onBrokers(
-            PartitionLeader partition, Topology topology, int standIn) {
+            PartitionLeader partition, KafkaBrokerTopology topology, int standIn) {
         return new MetadataResponsePartition()
                 .setLeaderId(
                         topology.withId(partition.getLeaderId())
-                                .map(Topology.Node::id)
+                                .map(KafkaBrokerTopology.Node::id)
                                 .orElse(standIn))
                 .setReplicaNodes(partition.getReplicaIdsList())
                 .setIsrNodes(partition.getIsrList())
@@ -230,9 +231,10 @@ public final class MetadataHandler {
     }
 
     private static MetadataResponseTopic notFound(
-            Call call, MetadataRequestTopic byId, Throwable thrown) {
+            KafkaCall call, MetadataRequestTopic byId, Throwable thrown) {
         String name = call.version() >= FIRST_VERSION_WITH_NULL_NAMES ? null : "";
-        return failed(name, TopicIds.errorOf(Failures.of(thrown))).setTopicId(byId.topicId());
+        return failed(name, TopicIds.errorOf(GatewayCallFailures.of(thrown)))
+                .setTopicId(byId.topicId());
     }
 
     /**
@@ -240,7 +242,7 @@ public final class MetadataHandler {
      * each error that could mean "ask again" fails the first send of some client.
      */
     private static CompletableFuture<MetadataResponseData> createMissing(
-            Call call, MetadataResponseData response) {
+            KafkaCall call, MetadataResponseData response) {
         List<MetadataResponseTopic> missing =
                 response.topics().stream()
                         .filter(topic ->
@@ -251,7 +253,7 @@ public final class MetadataHandler {
     }
 
     private static CompletableFuture<MetadataResponseData> withCreated(
-            Call call, MetadataResponseData response) {
+            KafkaCall call, MetadataResponseData response) {
         List<String> created =
                 response.topics().stream()
                         .filter(topic -> topic.errorCode() == Errors.LEADER_NOT_AVAILABLE.code())
@@ -260,7 +262,7 @@ public final class MetadataHandler {
         if (created.isEmpty()) {
             return CompletableFuture.completedFuture(response);
         }
-        return Topics.awaitLeaders(call.caller(), created)
+        return GatewayTopicQueries.awaitLeaders(call.caller(), created)
                 .thenApply(state -> {
                     MetadataResponseData later = response(created, state, call.peers());
                     for (MetadataResponseTopic topic : later.topics()) {
@@ -282,12 +284,12 @@ public final class MetadataHandler {
     }
 
     private static CompletableFuture<MetadataResponseTopic> create(
-            Call call, MetadataResponseTopic topic) {
+            KafkaCall call, MetadataResponseTopic topic) {
         CreateTopicRequest request = CreateTopicRequest.newBuilder().setTopic(topic.name()).build();
         return call.caller()
                 .call(AdminServiceGrpc.getCreateTopicMethod(), request)
                 .thenApply(created -> Errors.NONE)
-                .exceptionally(thrown -> KafkaErrors.ofTopic(Failures.of(thrown)))
+                .exceptionally(thrown -> KafkaErrors.ofTopic(GatewayCallFailures.of(thrown)))
                 .thenApply(error -> topic.setErrorCode(afterCreation(error).code()));
     }
 

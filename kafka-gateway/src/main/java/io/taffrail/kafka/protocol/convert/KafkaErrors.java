@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol.convert;
 
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.group.Verdict;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.group.KafkaGroupError;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import org.apache.kafka.common.protocol.Errors;
@@ -14,7 +14,7 @@ import org.apache.kafka.common.protocol.Errors;
 public final class KafkaErrors {
     private KafkaErrors() {}
 
-    public static short code(Verdict verdict) {
+    public static short code(KafkaGroupError verdict) {
         return Errors.valueOf(verdict.name()).code();
     }
 
@@ -23,8 +23,8 @@ public final class KafkaErrors {
      * its connection, and its queued commits can then fail each new one, for minutes. Heartbeats
      * still get that error, so members look for another gateway.
      */
-    public static Errors ofCommit(Verdict verdict) {
-        return verdict == Verdict.COORDINATOR_NOT_AVAILABLE
+    public static Errors ofCommit(KafkaGroupError verdict) {
+        return verdict == KafkaGroupError.COORDINATOR_NOT_AVAILABLE
                 ? Errors.COORDINATOR_LOAD_IN_PROGRESS
                 : Errors.valueOf(verdict.name());
     }
@@ -53,7 +53,7 @@ public final class KafkaErrors {
             case TRANSACTION_TOO_LARGE -> Errors.INVALID_RECORD;
             case DISK_FULL, CORRUPT_LOG, READ_FAILED -> Errors.KAFKA_STORAGE_ERROR;
             default ->
-                    Failures.passes(failure)
+                    GatewayCallFailures.passes(failure)
                             ? Errors.NOT_LEADER_OR_FOLLOWER
                             : Errors.UNKNOWN_SERVER_ERROR;
         };
@@ -83,7 +83,7 @@ public final class KafkaErrors {
             case FEATURE_LEVEL_TOO_LOW, NODE_TOO_OLD -> Errors.UNSUPPORTED_VERSION;
             // Clients retry this one at the same coordinator, and keep their partitions.
             default ->
-                    Failures.passes(failure)
+                    GatewayCallFailures.passes(failure)
                             ? Errors.COORDINATOR_LOAD_IN_PROGRESS
                             : ofPartition(failure);
         };
@@ -108,7 +108,10 @@ public final class KafkaErrors {
                         case "replication_factor" -> Errors.INVALID_REPLICATION_FACTOR;
                         default -> Errors.INVALID_CONFIG;
                     };
-            default -> Failures.passes(failure) ? Errors.REQUEST_TIMED_OUT : ofPartition(failure);
+            default ->
+                    GatewayCallFailures.passes(failure)
+                            ? Errors.REQUEST_TIMED_OUT
+                            : ofPartition(failure);
         };
     }
 

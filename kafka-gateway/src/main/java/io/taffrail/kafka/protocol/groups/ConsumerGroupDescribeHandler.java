@@ -2,15 +2,15 @@
 package io.taffrail.kafka.protocol.groups;
 
 import com.google.common.base.Strings;
-import io.taffrail.kafka.cluster.Caller;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Groups;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayCaller;
+import io.taffrail.kafka.cluster.GatewayGroupQueries;
 import io.taffrail.kafka.group.ConsumerGroupView;
-import io.taffrail.kafka.group.Profile;
-import io.taffrail.kafka.group.Subscription;
+import io.taffrail.kafka.group.ConsumerMemberProfile;
+import io.taffrail.kafka.group.KafkaTopicSubscription;
 import io.taffrail.kafka.protocol.session.AuthorizedOperations;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Refusals;
+import io.taffrail.kafka.protocol.session.KafkaCall;
+import io.taffrail.kafka.protocol.session.KafkaRefusalLog;
 import io.taffrail.kafka.protocol.session.TopicIds;
 import java.util.Locale;
 import java.util.Set;
@@ -30,7 +30,7 @@ public final class ConsumerGroupDescribeHandler {
     private ConsumerGroupDescribeHandler() {}
 
     public static CompletableFuture<ConsumerGroupDescribeResponseData> answer(
-            ConsumerGroupDescribeRequestData request, Call call) {
+            ConsumerGroupDescribeRequestData request, KafkaCall call) {
         var groups =
                 call.each(
                         request.groupIds(),
@@ -38,8 +38,9 @@ public final class ConsumerGroupDescribeHandler {
                                 describe(call, id)
                                         .exceptionally(thrown ->
                                                 refusal(
-                                                        Refusals.ofGroup(id, Failures.of(thrown)),
-                                                        Failures.of(thrown).message()))
+                                                        KafkaRefusalLog.ofGroup(
+                                                                id, GatewayCallFailures.of(thrown)),
+                                                        GatewayCallFailures.of(thrown).message()))
                                         .thenApply(group -> group.setGroupId(id)));
         return AuthorizedOperations.ifAsked(
                         request.includeAuthorizedOperations(),
@@ -55,13 +56,13 @@ public final class ConsumerGroupDescribeHandler {
     }
 
     /** Asks the cluster first, which checks the caller's permission. */
-    private static CompletableFuture<DescribedGroup> describe(Call call, String groupId) {
-        Caller caller = call.caller();
-        return Groups.describe(caller, groupId)
+    private static CompletableFuture<DescribedGroup> describe(KafkaCall call, String groupId) {
+        GatewayCaller caller = call.caller();
+        return GatewayGroupQueries.describe(caller, groupId)
                 .thenCompose(stored -> call.coordinator().describe(groupId))
                 .thenCompose(hosted ->
                         hosted.orElse(null) instanceof ConsumerGroupView group
-                                ? Subscriptions.resolve(caller, topicsOf(group))
+                                ? KafkaSubscriptionResolver.resolve(caller, topicsOf(group))
                                         .thenApply(allowed -> of(group))
                                 : CompletableFuture.completedFuture(
                                         refusal(
@@ -73,11 +74,11 @@ public final class ConsumerGroupDescribeHandler {
      * Returns the names that a pattern may have found, which the caller must be allowed to see too
      * (N5).
      */
-    private static Subscription topicsOf(ConsumerGroupView group) {
-        return new Subscription(
+    private static KafkaTopicSubscription topicsOf(ConsumerGroupView group) {
+        return new KafkaTopicSubscription(
                 group.members().stream()
                         .flatMap(member -> member.topics().stream())
-                        .map(Subscription.Topic::name)
+                        .map(KafkaTopicSubscription.Topic::name)
                         .distinct()
                         .toList(),
                 "");
@@ -89,7 +90,7 @@ public final class ConsumerGroupDescribeHandler {
 
     private static DescribedGroup of(ConsumerGroupView group) {
         return new DescribedGroup()
-                .setGroupState(GroupReports.consumerState(group.state()))
+                .setGroupState(KafkaGroupTranslator.consumerState(group.state()))
                 .setGroupEpoch(group.epoch())
                 .setAssignmentEpoch(group.epoch())
                 .setAssignorName(group.assignor().name().toLowerCase(Locale.ROOT))
@@ -98,14 +99,14 @@ public final class ConsumerGroupDescribeHandler {
     }
 
     private static ConsumerGroupDescribeResponseData.Member of(ConsumerGroupView.Member member) {
-        Profile profile = member.profile();
+        ConsumerMemberProfile profile = member.profile();
         return new ConsumerGroupDescribeResponseData.Member()
                 .setMemberId(member.identity().memberId())
                 .setInstanceId(member.identity().instanceId().orElse(null))
                 .setRackId(Strings.emptyToNull(profile.rack()))
                 .setMemberEpoch(member.epoch())
                 .setClientId(profile.clientId())
-                .setClientHost(GroupReports.host(profile.address()))
+                .setClientHost(KafkaGroupTranslator.host(profile.address()))
                 .setSubscribedTopicNames(profile.subscription().names())
                 .setSubscribedTopicRegex(profile.subscription().pattern())
                 .setAssignment(assignment(member.assigned()))
@@ -114,10 +115,10 @@ public final class ConsumerGroupDescribeHandler {
     }
 
     private static ConsumerGroupDescribeResponseData.Assignment assignment(
-            Set<Subscription.Partition> partitions) {
+            Set<KafkaTopicSubscription.Partition> partitions) {
         return new ConsumerGroupDescribeResponseData.Assignment()
                 .setTopicPartitions(
-                        GroupReports.byTopic(
+                        KafkaGroupTranslator.byTopic(
                                 partitions,
                                 (first, numbers) ->
                                         new ConsumerGroupDescribeResponseData.TopicPartitions()

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol.groups;
 
-import io.taffrail.kafka.cluster.Caller;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.group.Beat;
-import io.taffrail.kafka.group.Subscription;
-import io.taffrail.kafka.group.Verdict;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayCaller;
+import io.taffrail.kafka.group.GroupHeartbeat;
+import io.taffrail.kafka.group.KafkaGroupError;
+import io.taffrail.kafka.group.KafkaTopicSubscription;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Refusals;
+import io.taffrail.kafka.protocol.session.KafkaCall;
+import io.taffrail.kafka.protocol.session.KafkaRefusalLog;
 import io.taffrail.kafka.protocol.session.TopicIds;
 import io.taffrail.model.group.Assignor;
 import java.util.Map;
@@ -36,7 +36,7 @@ public final class ConsumerGroupHeartbeatHandler {
     private ConsumerGroupHeartbeatHandler() {}
 
     public static CompletableFuture<ConsumerGroupHeartbeatResponseData> answer(
-            ConsumerGroupHeartbeatRequestData request, Call call) {
+            ConsumerGroupHeartbeatRequestData request, KafkaCall call) {
         Optional<ConsumerGroupHeartbeatResponseData> refusal =
                 mistake(request, call.version())
                         .map(why -> refusal(Errors.INVALID_REQUEST, why))
@@ -49,30 +49,31 @@ public final class ConsumerGroupHeartbeatHandler {
                                                         "group.remote.assignor must be uniform or range")))
                         .or(() ->
                                 Optional.ofNullable(request.subscribedTopicRegex())
-                                        .flatMap(Subscriptions::objection)
+                                        .flatMap(KafkaSubscriptionResolver::objection)
                                         .map(why ->
                                                 refusal(Errors.INVALID_REGULAR_EXPRESSION, why)));
         if (refusal.isPresent()) {
             return CompletableFuture.completedFuture(refusal.get());
         }
-        Beat beat = beat(request, call);
-        Caller caller = call.caller();
+        GroupHeartbeat beat = beat(request, call);
+        GatewayCaller caller = call.caller();
         return call.coordinator()
                 .beat(
                         caller,
                         request.groupId(),
                         beat,
-                        subscription -> Subscriptions.resolve(caller, subscription))
+                        subscription -> KafkaSubscriptionResolver.resolve(caller, subscription))
                 .thenApply(answer -> response(beat, answer))
                 .exceptionally(thrown ->
                         refusal(
-                                Refusals.ofGroup(request.groupId(), Failures.of(thrown)),
-                                Failures.of(thrown).message()));
+                                KafkaRefusalLog.ofGroup(
+                                        request.groupId(), GatewayCallFailures.of(thrown)),
+                                GatewayCallFailures.of(thrown).message()));
     }
 
     private static Optional<String> mistake(
             ConsumerGroupHeartbeatRequestData request, short version) {
-        boolean joins = request.memberEpoch() == Beat.JOINS;
+        boolean joins = request.memberEpoch() == GroupHeartbeat.JOINS;
         if (request.groupId().isBlank()
                 || (request.memberId().isBlank() && (version > 0 || !joins))) {
             return Optional.of("the ids of the group and the member must not be empty");
@@ -88,8 +89,9 @@ public final class ConsumerGroupHeartbeatHandler {
                             + MAX_ID_CHARS
                             + " characters");
         }
-        if (request.memberEpoch() < Beat.PAUSES
-                || (request.memberEpoch() == Beat.PAUSES && request.instanceId() == null)) {
+        if (request.memberEpoch() < GroupHeartbeat.PAUSES
+                || (request.memberEpoch() == GroupHeartbeat.PAUSES
+                        && request.instanceId() == null)) {
             return Optional.of("the member epoch is invalid");
         }
         if (joins
@@ -104,8 +106,8 @@ public final class ConsumerGroupHeartbeatHandler {
         return Optional.empty();
     }
 
-    private static Beat beat(ConsumerGroupHeartbeatRequestData request, Call call) {
-        return new Beat(
+    private static GroupHeartbeat beat(ConsumerGroupHeartbeatRequestData request, KafkaCall call) {
+        return new GroupHeartbeat(
                 call.sender(
                         request.memberId().isBlank()
                                 ? Uuid.randomUuid().toString()
@@ -139,8 +141,9 @@ public final class ConsumerGroupHeartbeatHandler {
                 .setErrorMessage(why);
     }
 
-    private static ConsumerGroupHeartbeatResponseData response(Beat beat, Beat.Answer answer) {
-        if (answer.verdict() != Verdict.NONE) {
+    private static ConsumerGroupHeartbeatResponseData response(
+            GroupHeartbeat beat, GroupHeartbeat.Answer answer) {
+        if (answer.verdict() != KafkaGroupError.NONE) {
             Errors error = Errors.forCode(KafkaErrors.code(answer.verdict()));
             return refusal(error, error.message());
         }
@@ -155,10 +158,10 @@ public final class ConsumerGroupHeartbeatHandler {
     }
 
     private static ConsumerGroupHeartbeatResponseData.Assignment assignment(
-            Set<Subscription.Partition> partitions) {
+            Set<KafkaTopicSubscription.Partition> partitions) {
         return new ConsumerGroupHeartbeatResponseData.Assignment()
                 .setTopicPartitions(
-                        GroupReports.byTopic(
+                        KafkaGroupTranslator.byTopic(
                                 partitions,
                                 (first, numbers) ->
                                         new ConsumerGroupHeartbeatResponseData.TopicPartitions()

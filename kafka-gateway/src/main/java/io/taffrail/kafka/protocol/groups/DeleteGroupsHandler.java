@@ -3,9 +3,9 @@ package io.taffrail.kafka.protocol.groups;
 
 import io.taffrail.api.v1.DeleteGroupRequest;
 import io.taffrail.api.v1.GroupServiceGrpc;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Refusals;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.protocol.session.KafkaCall;
+import io.taffrail.kafka.protocol.session.KafkaRefusalLog;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsResponseData;
@@ -19,7 +19,7 @@ public final class DeleteGroupsHandler {
     private DeleteGroupsHandler() {}
 
     public static CompletableFuture<DeleteGroupsResponseData> answer(
-            DeleteGroupsRequestData request, Call call) {
+            DeleteGroupsRequestData request, KafkaCall call) {
         return call.each(
                         request.groupsNames(),
                         id ->
@@ -35,10 +35,12 @@ public final class DeleteGroupsHandler {
                                                         .setErrorCode(
                                                                 (thrown == null
                                                                                 ? Errors.NONE
-                                                                                : Refusals.ofGroup(
-                                                                                        id,
-                                                                                        Failures.of(
-                                                                                                thrown)))
+                                                                                : KafkaRefusalLog
+                                                                                        .ofGroup(
+                                                                                                id,
+                                                                                                GatewayCallFailures
+                                                                                                        .of(
+                                                                                                                thrown)))
                                                                         .code())))
                 .thenApply(results ->
                         new DeleteGroupsResponseData()

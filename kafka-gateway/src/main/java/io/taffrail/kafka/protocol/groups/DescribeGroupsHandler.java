@@ -2,12 +2,12 @@
 package io.taffrail.kafka.protocol.groups;
 
 import io.taffrail.api.v1.DescribeGroupResponse;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Groups;
-import io.taffrail.kafka.group.GroupView;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayGroupQueries;
+import io.taffrail.kafka.group.ClassicGroupView;
 import io.taffrail.kafka.protocol.session.AuthorizedOperations;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Refusals;
+import io.taffrail.kafka.protocol.session.KafkaCall;
+import io.taffrail.kafka.protocol.session.KafkaRefusalLog;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.DescribeGroupsRequestData;
 import org.apache.kafka.common.message.DescribeGroupsResponseData;
@@ -23,7 +23,7 @@ public final class DescribeGroupsHandler {
     private DescribeGroupsHandler() {}
 
     public static CompletableFuture<DescribeGroupsResponseData> answer(
-            DescribeGroupsRequestData request, Call call) {
+            DescribeGroupsRequestData request, KafkaCall call) {
         var groups =
                 call.each(
                         request.groups(),
@@ -32,9 +32,10 @@ public final class DescribeGroupsHandler {
                                         .exceptionally(thrown ->
                                                 new DescribedGroup()
                                                         .setErrorCode(
-                                                                Refusals.ofGroup(
+                                                                KafkaRefusalLog.ofGroup(
                                                                                 id,
-                                                                                Failures.of(thrown))
+                                                                                GatewayCallFailures
+                                                                                        .of(thrown))
                                                                         .code()))
                                         .thenApply(group -> group.setGroupId(id)));
         return AuthorizedOperations.ifAsked(
@@ -51,21 +52,21 @@ public final class DescribeGroupsHandler {
     }
 
     /** Always asks the cluster, which checks the caller's permission. */
-    private static CompletableFuture<DescribedGroup> describe(Call call, String groupId) {
-        return Groups.describe(call.caller(), groupId)
+    private static CompletableFuture<DescribedGroup> describe(KafkaCall call, String groupId) {
+        return GatewayGroupQueries.describe(call.caller(), groupId)
                 .thenCombine(
                         call.coordinator().describe(groupId),
                         (stored, hosted) ->
-                                hosted.map(GroupReports::inClassicForm)
+                                hosted.map(KafkaGroupTranslator::inClassicForm)
                                         .map(DescribeGroupsHandler::of)
                                         .or(() -> stored.map(DescribeGroupsHandler::of))
                                         .orElseGet(
                                                 () -> new DescribedGroup().setGroupState("Dead")));
     }
 
-    private static DescribedGroup of(GroupView group) {
+    private static DescribedGroup of(ClassicGroupView group) {
         return new DescribedGroup()
-                .setGroupState(GroupReports.state(group.state()))
+                .setGroupState(KafkaGroupTranslator.state(group.state()))
                 .setProtocolType(group.protocolType())
                 .setProtocolData(group.protocol())
                 .setMembers(
@@ -85,8 +86,8 @@ public final class DescribeGroupsHandler {
 
     private static DescribedGroup of(DescribeGroupResponse group) {
         return new DescribedGroup()
-                .setGroupState(GroupReports.state(group.getGroup()))
-                .setProtocolType(GroupReports.protocolType(group.getGroup()))
+                .setGroupState(KafkaGroupTranslator.state(group.getGroup()))
+                .setProtocolType(KafkaGroupTranslator.protocolType(group.getGroup()))
                 .setMembers(
                         group.getMembersList().stream()
                                 .map(member ->
@@ -101,6 +102,6 @@ public final class DescribeGroupsHandler {
         return new DescribedGroupMember()
                 .setMemberId(id)
                 .setClientId(clientId)
-                .setClientHost(GroupReports.host(address));
+                .setClientHost(KafkaGroupTranslator.host(address));
     }
 }

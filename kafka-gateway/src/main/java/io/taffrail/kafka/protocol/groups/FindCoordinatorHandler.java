@@ -5,13 +5,13 @@ import com.google.common.util.concurrent.RateLimiter;
 import io.taffrail.api.v1.DescribeWritersRequest;
 import io.taffrail.api.v1.GroupSummary;
 import io.taffrail.api.v1.TransactionServiceGrpc;
-import io.taffrail.kafka.cluster.Access;
-import io.taffrail.kafka.cluster.Caller;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Groups;
-import io.taffrail.kafka.coordinator.Topology;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayCaller;
+import io.taffrail.kafka.cluster.GatewayGroupQueries;
+import io.taffrail.kafka.coordinator.KafkaBrokerTopology;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.PlainText;
 import io.taffrail.model.access.Operation;
@@ -35,7 +35,7 @@ public final class FindCoordinatorHandler {
     private FindCoordinatorHandler() {}
 
     public static CompletableFuture<FindCoordinatorResponseData> answer(
-            FindCoordinatorRequestData request, Call call) {
+            FindCoordinatorRequestData request, KafkaCall call) {
         FindCoordinatorResponseData response = new FindCoordinatorResponseData();
         if (call.version() >= FIRST_VERSION_WITH_LISTS) {
             return call.each(request.coordinatorKeys(), key -> find(call, request.keyType(), key))
@@ -50,7 +50,7 @@ public final class FindCoordinatorHandler {
                                 .setPort(found.port()));
     }
 
-    private static CompletableFuture<Coordinator> find(Call call, byte keyType, String key) {
+    private static CompletableFuture<Coordinator> find(KafkaCall call, byte keyType, String key) {
         Coordinator answer =
                 new Coordinator().setKey(key).setNodeId(-1).setPort(-1).setErrorMessage(null);
         if (keyType == TRANSACTION) {
@@ -73,15 +73,16 @@ public final class FindCoordinatorHandler {
         }
         return described(
                 answer,
-                Groups.summary(call.caller(), key)
+                GatewayGroupQueries.summary(call.caller(), key)
                         .thenCompose(group ->
                                 call.topology()
                                         .thenApply(topology -> coordinatorOf(group, topology))));
     }
 
     /** Leaves the refusal to the broker, whose rules may still await a restore (B17). */
-    private static CompletableFuture<?> requireRightToWriter(Caller caller, String id) {
-        return Access.has(caller, Permission.onGroup(Operation.DESCRIBE, id).forTransactions())
+    private static CompletableFuture<?> requireRightToWriter(GatewayCaller caller, String id) {
+        return GatewayAccessCalls.has(
+                        caller, Permission.onGroup(Operation.DESCRIBE, id).forTransactions())
                 .thenCompose(isAllowed ->
                         isAllowed
                                 ? CompletableFuture.completedFuture(null)
@@ -93,12 +94,12 @@ public final class FindCoordinatorHandler {
     }
 
     private static CompletableFuture<Coordinator> described(
-            Coordinator answer, CompletableFuture<Topology.Node> chosen) {
+            Coordinator answer, CompletableFuture<KafkaBrokerTopology.Node> chosen) {
         return chosen.handle((node, thrown) -> {
             if (thrown != null) {
-                LogFailure failure = Failures.of(thrown);
+                LogFailure failure = GatewayCallFailures.of(thrown);
                 return answer.setErrorCode(
-                                (Failures.passes(failure)
+                                (GatewayCallFailures.passes(failure)
                                                 ? Errors.COORDINATOR_NOT_AVAILABLE
                                                 : KafkaErrors.ofGroup(failure))
                                         .code())
@@ -111,8 +112,9 @@ public final class FindCoordinatorHandler {
         });
     }
 
-    private static Topology.Node coordinatorOf(GroupSummary group, Topology topology) {
-        Topology.Node chosen = topology.coordinatorOf(group);
+    private static KafkaBrokerTopology.Node coordinatorOf(
+            GroupSummary group, KafkaBrokerTopology topology) {
+        KafkaBrokerTopology.Node chosen = topology.coordinatorOf(group);
         if (!group.getLeaseHolder().isEmpty()
                 && !group.getLeaseHandedOver()
                 && !chosen.holds(group)

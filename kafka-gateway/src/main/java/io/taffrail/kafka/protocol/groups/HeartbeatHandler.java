@@ -2,7 +2,7 @@
 package io.taffrail.kafka.protocol.groups;
 
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.HeartbeatResponseData;
@@ -13,7 +13,7 @@ public final class HeartbeatHandler {
     private HeartbeatHandler() {}
 
     public static CompletableFuture<HeartbeatResponseData> answer(
-            HeartbeatRequestData request, Call call) {
+            HeartbeatRequestData request, KafkaCall call) {
         return call.coordinator()
                 .heartbeat(
                         call.caller(),

@@ -2,13 +2,13 @@
 package io.taffrail.kafka.protocol.groups;
 
 import com.google.protobuf.UnsafeByteOperations;
-import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.group.ClassicJoinRequest;
 import io.taffrail.kafka.group.JoinAnswer;
-import io.taffrail.kafka.group.Terms;
-import io.taffrail.kafka.group.Verdict;
+import io.taffrail.kafka.group.KafkaGroupError;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Refusals;
+import io.taffrail.kafka.protocol.session.KafkaCall;
+import io.taffrail.kafka.protocol.session.KafkaRefusalLog;
 import java.nio.charset.StandardCharsets;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.JoinGroupRequestData;
@@ -27,14 +27,14 @@ public final class JoinGroupHandler {
     private JoinGroupHandler() {}
 
     public static CompletableFuture<JoinGroupResponseData> answer(
-            JoinGroupRequestData request, Call call) {
+            JoinGroupRequestData request, KafkaCall call) {
         if (request.protocolType().getBytes(StandardCharsets.UTF_8).length > MAX_TYPE_BYTES) {
             return CompletableFuture.completedFuture(
                     new JoinGroupResponseData()
                             .setErrorCode(Errors.INCONSISTENT_GROUP_PROTOCOL.code()));
         }
-        Terms terms =
-                new Terms(
+        ClassicJoinRequest terms =
+                new ClassicJoinRequest(
                         call.clientId(),
                         call.session.clientAddress().toString(),
                         request.sessionTimeoutMs(),
@@ -44,7 +44,7 @@ public final class JoinGroupHandler {
                         request.protocolType(),
                         request.protocols().stream()
                                 .map(each ->
-                                        new Terms.Protocol(
+                                        new ClassicJoinRequest.Protocol(
                                                 each.name(),
                                                 UnsafeByteOperations.unsafeWrap(each.metadata())))
                                 .toList(),
@@ -61,9 +61,9 @@ public final class JoinGroupHandler {
                                 ? response(answer)
                                 : new JoinGroupResponseData()
                                         .setErrorCode(
-                                                Refusals.ofGroup(
+                                                KafkaRefusalLog.ofGroup(
                                                                 request.groupId(),
-                                                                Failures.of(thrown))
+                                                                GatewayCallFailures.of(thrown))
                                                         .code())
                                         .setMemberId(request.memberId()));
     }
@@ -73,7 +73,8 @@ public final class JoinGroupHandler {
                 .setErrorCode(KafkaErrors.code(answer.verdict()))
                 .setMemberId(answer.memberId())
                 .setGenerationId(answer.generation())
-                .setProtocolType(answer.verdict() == Verdict.NONE ? answer.protocolType() : null)
+                .setProtocolType(
+                        answer.verdict() == KafkaGroupError.NONE ? answer.protocolType() : null)
                 .setProtocolName(answer.protocol())
                 .setLeader(answer.leaderId())
                 .setSkipAssignment(answer.skipAssignment())

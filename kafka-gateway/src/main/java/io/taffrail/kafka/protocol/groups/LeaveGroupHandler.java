@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol.groups;
 
-import io.taffrail.kafka.group.Verdict;
+import io.taffrail.kafka.group.KafkaGroupError;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.LeaveGroupRequestData;
@@ -18,7 +18,7 @@ public final class LeaveGroupHandler {
     private LeaveGroupHandler() {}
 
     public static CompletableFuture<LeaveGroupResponseData> answer(
-            LeaveGroupRequestData request, Call call) {
+            LeaveGroupRequestData request, KafkaCall call) {
         LeaveGroupResponseData response = new LeaveGroupResponseData();
         if (call.version() < FIRST_VERSION_WITH_LISTS) {
             return call.coordinator()
@@ -42,7 +42,7 @@ public final class LeaveGroupHandler {
     }
 
     private static LeaveGroupResponseData response(
-            List<MemberIdentity> members, List<Verdict> verdicts) {
+            List<MemberIdentity> members, List<KafkaGroupError> verdicts) {
         LeaveGroupResponseData response = new LeaveGroupResponseData();
         for (int i = 0; i < members.size(); i++) {
             short code = KafkaErrors.code(verdicts.get(i));

@@ -2,12 +2,12 @@
 package io.taffrail.kafka.protocol.groups;
 
 import io.taffrail.api.v1.GroupSummary;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Groups;
-import io.taffrail.kafka.coordinator.Topology;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayGroupQueries;
+import io.taffrail.kafka.coordinator.KafkaBrokerTopology;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Refusals;
+import io.taffrail.kafka.protocol.session.KafkaCall;
+import io.taffrail.kafka.protocol.session.KafkaRefusalLog;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.ListGroupsRequestData;
@@ -22,23 +22,25 @@ public final class ListGroupsHandler {
     private ListGroupsHandler() {}
 
     public static CompletableFuture<ListGroupsResponseData> answer(
-            ListGroupsRequestData request, Call call) {
+            ListGroupsRequestData request, KafkaCall call) {
         ListGroupsResponseData response = new ListGroupsResponseData();
-        return Groups.list(call.caller())
+        return GatewayGroupQueries.list(call.caller())
                 .thenCombine(
                         call.topology(),
                         (groups, topology) -> response.setGroups(list(request, groups, topology)))
                 .exceptionally(thrown ->
                         response.setErrorCode(
-                                Refusals.logged(
-                                                KafkaErrors.ofGroup(Failures.of(thrown)),
+                                KafkaRefusalLog.logged(
+                                                KafkaErrors.ofGroup(GatewayCallFailures.of(thrown)),
                                                 "a list of groups",
-                                                Failures.of(thrown))
+                                                GatewayCallFailures.of(thrown))
                                         .code()));
     }
 
     private static List<ListedGroup> list(
-            ListGroupsRequestData request, List<GroupSummary> groups, Topology topology) {
+            ListGroupsRequestData request,
+            List<GroupSummary> groups,
+            KafkaBrokerTopology topology) {
         return groups.stream()
                 .filter(group -> topology.coordinatorOf(group).id() == topology.self().id())
                 .map(ListGroupsHandler::listed)
@@ -50,9 +52,10 @@ public final class ListGroupsHandler {
     private static ListedGroup listed(GroupSummary group) {
         return new ListedGroup()
                 .setGroupId(group.getGroupId())
-                .setProtocolType(GroupReports.protocolType(group))
-                .setGroupState(GroupReports.state(group))
-                .setGroupType(GroupReports.hasNewerProtocol(group) ? "consumer" : "classic");
+                .setProtocolType(KafkaGroupTranslator.protocolType(group))
+                .setGroupState(KafkaGroupTranslator.state(group))
+                .setGroupType(
+                        KafkaGroupTranslator.hasNewerProtocol(group) ? "consumer" : "classic");
     }
 
     private static boolean passes(List<String> filter, String value) {

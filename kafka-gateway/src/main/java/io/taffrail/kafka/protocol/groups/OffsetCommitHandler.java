@@ -3,13 +3,13 @@ package io.taffrail.kafka.protocol.groups;
 
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.Position;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.coordinator.Commit;
-import io.taffrail.kafka.coordinator.Coordinator;
-import io.taffrail.kafka.group.Verdict;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.coordinator.KafkaGroupCoordinator;
+import io.taffrail.kafka.coordinator.KafkaOffsetCommit;
+import io.taffrail.kafka.group.KafkaGroupError;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Refusals;
+import io.taffrail.kafka.protocol.session.KafkaCall;
+import io.taffrail.kafka.protocol.session.KafkaRefusalLog;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.ArrayList;
@@ -37,7 +37,7 @@ public final class OffsetCommitHandler {
     private OffsetCommitHandler() {}
 
     public static CompletableFuture<OffsetCommitResponseData> answer(
-            OffsetCommitRequestData request, Call call) {
+            OffsetCommitRequestData request, KafkaCall call) {
         OffsetCommitResponseData response = new OffsetCommitResponseData();
         List<GroupPosition> positions = new ArrayList<>();
         List<OffsetCommitResponsePartition> pending = new ArrayList<>();
@@ -67,7 +67,7 @@ public final class OffsetCommitHandler {
         return call.coordinator()
                 .commit(
                         call.caller(),
-                        new Commit(
+                        new KafkaOffsetCommit(
                                 request.groupId(),
                                 call.sender(request.memberId(), request.groupInstanceId()),
                                 request.generationIdOrMemberEpoch(),
@@ -80,7 +80,7 @@ public final class OffsetCommitHandler {
                                         thrown == null
                                                 ? code(committed, i, request.groupId(), call)
                                                 : code(
-                                                        Failures.of(thrown),
+                                                        GatewayCallFailures.of(thrown),
                                                         request.groupId(),
                                                         call));
                     }
@@ -114,16 +114,16 @@ public final class OffsetCommitHandler {
     }
 
     public static short code(
-            Coordinator.Committed committed, int index, String groupId, Call call) {
-        if (committed.verdict() != Verdict.NONE) {
+            KafkaGroupCoordinator.Committed committed, int index, String groupId, KafkaCall call) {
+        if (committed.verdict() != KafkaGroupError.NONE) {
             return KafkaErrors.ofCommit(committed.verdict()).code();
         }
         return committed.results().get(index).getCode() == 0
                 ? 0
-                : code(Failures.of(committed.results().get(index)), groupId, call);
+                : code(GatewayCallFailures.of(committed.results().get(index)), groupId, call);
     }
 
-    public static short code(LogFailure failure, String groupId, Call call) {
+    public static short code(LogFailure failure, String groupId, KafkaCall call) {
         if (failure.error() == LogError.BAD_CREDENTIALS) {
             return refuseToken(call).code();
         }
@@ -131,7 +131,7 @@ public final class OffsetCommitHandler {
             case GROUP_NOT_EMPTY -> Errors.UNKNOWN_MEMBER_ID.code();
             case STALE_EPOCH ->
                     Errors.OFFSET_OUT_OF_RANGE.code(); // an epoch that the partition never had
-            default -> Refusals.ofGroup(groupId, failure).code();
+            default -> KafkaRefusalLog.ofGroup(groupId, failure).code();
         };
     }
 
@@ -140,7 +140,7 @@ public final class OffsetCommitHandler {
      * error code asks for that, so the connection ends, as Kafka's does when a session has expired
      * (KIP-368). A client without a valid token then fails with the broker's reason.
      */
-    private static Errors refuseToken(Call call) {
+    private static Errors refuseToken(KafkaCall call) {
         if (!call.session.isAnonymous()) { // otherwise the token is the gateway's own
             call.closeAfterResponse();
         }

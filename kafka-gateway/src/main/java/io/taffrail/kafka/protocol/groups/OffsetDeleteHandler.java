@@ -5,11 +5,11 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.WatchTopicsResponse;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Topics;
-import io.taffrail.kafka.group.GroupView;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Refusals;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
+import io.taffrail.kafka.group.ClassicGroupView;
+import io.taffrail.kafka.protocol.session.KafkaCall;
+import io.taffrail.kafka.protocol.session.KafkaRefusalLog;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -31,33 +31,37 @@ public final class OffsetDeleteHandler {
     private OffsetDeleteHandler() {}
 
     public static CompletableFuture<OffsetDeleteResponseData> answer(
-            OffsetDeleteRequestData request, Call call) {
+            OffsetDeleteRequestData request, KafkaCall call) {
         List<String> names =
                 request.topics().stream()
                         .map(OffsetDeleteRequestTopic::name)
                         .filter(Topic::isValid)
                         .distinct()
                         .toList();
-        CompletableFuture<Optional<GroupView>> hosted =
+        CompletableFuture<Optional<ClassicGroupView>> hosted =
                 call.coordinator()
                         .describe(request.groupId())
-                        .thenApply(found -> found.map(GroupReports::inClassicForm));
-        return Topics.leaders(call.caller(), names)
+                        .thenApply(found -> found.map(KafkaGroupTranslator::inClassicForm));
+        return GatewayTopicQueries.leaders(call.caller(), names)
                 .thenCompose(state ->
                         hosted.thenComposeAsync(
                                 group -> delete(request, call, state, group),
                                 call.session.thread()))
                 .exceptionally(thrown ->
-                        refusal(Refusals.ofGroup(request.groupId(), Failures.of(thrown))));
+                        refusal(
+                                KafkaRefusalLog.ofGroup(
+                                        request.groupId(), GatewayCallFailures.of(thrown))));
     }
 
     private static CompletableFuture<OffsetDeleteResponseData> delete(
             OffsetDeleteRequestData request,
-            Call call,
+            KafkaCall call,
             WatchTopicsResponse state,
-            Optional<GroupView> group) {
+            Optional<ClassicGroupView> group) {
         Optional<Set<String>> subscribed =
-                group.isEmpty() ? Optional.of(Set.of()) : GroupReports.subscriptions(group.get());
+                group.isEmpty()
+                        ? Optional.of(Set.of())
+                        : KafkaGroupTranslator.subscriptions(group.get());
         if (subscribed.isEmpty()) {
             return completedFuture(refusal(Errors.NON_EMPTY_GROUP));
         }

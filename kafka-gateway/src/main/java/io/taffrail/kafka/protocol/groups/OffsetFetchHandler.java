@@ -7,17 +7,17 @@ import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.Position;
 import io.taffrail.api.v1.WatchTopicsResponse;
-import io.taffrail.kafka.cluster.Caller;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Groups;
-import io.taffrail.kafka.cluster.Partition;
-import io.taffrail.kafka.cluster.Topics;
-import io.taffrail.kafka.group.Verdict;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayCaller;
+import io.taffrail.kafka.cluster.GatewayGroupQueries;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
+import io.taffrail.kafka.cluster.KafkaPartition;
+import io.taffrail.kafka.group.KafkaGroupError;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
 import io.taffrail.kafka.protocol.records.OffsetQueries;
-import io.taffrail.kafka.protocol.session.Call;
 import io.taffrail.kafka.protocol.session.InternalTopics;
-import io.taffrail.kafka.protocol.session.Refusals;
+import io.taffrail.kafka.protocol.session.KafkaCall;
+import io.taffrail.kafka.protocol.session.KafkaRefusalLog;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.HashSet;
@@ -53,7 +53,7 @@ public final class OffsetFetchHandler {
     private OffsetFetchHandler() {}
 
     public static CompletableFuture<OffsetFetchResponseData> answer(
-            OffsetFetchRequestData request, Call call) {
+            OffsetFetchRequestData request, KafkaCall call) {
         OffsetFetchResponseData response = new OffsetFetchResponseData();
         if (call.version() >= FIRST_VERSION_WITH_LISTS) {
             return call.each(request.groups(), group -> fetch(call, group, request.requireStable()))
@@ -83,7 +83,7 @@ public final class OffsetFetchHandler {
     }
 
     private static CompletableFuture<OffsetFetchResponseGroup> fetch(
-            Call call, OffsetFetchRequestGroup group, boolean isStable) {
+            KafkaCall call, OffsetFetchRequestGroup group, boolean isStable) {
         if (group.memberId() == null && group.memberEpoch() < 0) {
             return read(call, group, isStable);
         }
@@ -94,7 +94,7 @@ public final class OffsetFetchHandler {
                         group.memberEpoch())
                 .thenComposeAsync(
                         verdict ->
-                                verdict == Verdict.NONE
+                                verdict == KafkaGroupError.NONE
                                         ? read(call, group, isStable)
                                         : CompletableFuture.completedFuture(
                                                 new OffsetFetchResponseGroup()
@@ -104,12 +104,12 @@ public final class OffsetFetchHandler {
     }
 
     private static CompletableFuture<OffsetFetchResponseGroup> read(
-            Call call, OffsetFetchRequestGroup group, boolean isStable) {
-        Caller caller = call.caller();
+            KafkaCall call, OffsetFetchRequestGroup group, boolean isStable) {
+        GatewayCaller caller = call.caller();
         return call.coordinator()
                 .afterCommits(group.groupId())
                 .thenCompose(done ->
-                        Groups.positions(
+                        GatewayGroupQueries.positions(
                                 caller,
                                 group.groupId(),
                                 Optional.ofNullable(group.topics()).map(_ -> named(group)),
@@ -123,8 +123,9 @@ public final class OffsetFetchHandler {
                 .exceptionally(thrown ->
                         describe(
                                 group,
-                                Groups.Positions.NONE,
-                                Refusals.ofGroup(group.groupId(), Failures.of(thrown))));
+                                GatewayGroupQueries.Positions.NONE,
+                                KafkaRefusalLog.ofGroup(
+                                        group.groupId(), GatewayCallFailures.of(thrown))));
     }
 
     /**
@@ -133,16 +134,16 @@ public final class OffsetFetchHandler {
      * records.
      */
     private static CompletableFuture<OffsetFetchResponseGroup> startInAdded(
-            Caller caller,
+            GatewayCaller caller,
             OffsetFetchRequestGroup group,
-            Groups.Positions positions,
+            GatewayGroupQueries.Positions positions,
             OffsetFetchResponseGroup answer,
             int attempts) {
         OffsetQueries queries = new OffsetQueries();
-        Set<Partition> unanswered = new HashSet<>();
+        Set<KafkaPartition> unanswered = new HashSet<>();
         for (OffsetFetchResponseTopics topic : answer.topics()) {
             for (OffsetFetchResponsePartitions each : topic.partitions()) {
-                Partition partition = new Partition(topic.name(), each.partitionIndex());
+                KafkaPartition partition = new KafkaPartition(topic.name(), each.partitionIndex());
                 if (group.topics() != null
                         && each.errorCode() == 0
                         && positions.addedLater().contains(partition)) {
@@ -177,14 +178,14 @@ public final class OffsetFetchHandler {
                                         caller.after(RETRY_MS));
                     }
                     Errors error =
-                            Refusals.ofGroup(
+                            KafkaRefusalLog.ofGroup(
                                     group.groupId(),
                                     LogFailure.of(
                                             LogError.OVERLOADED,
                                             "no leader has named the start of the added partition "
                                                     + unanswered.iterator().next()));
                     return CompletableFuture.completedFuture(
-                            describe(group, Groups.Positions.NONE, error));
+                            describe(group, GatewayGroupQueries.Positions.NONE, error));
                 });
     }
 
@@ -193,7 +194,9 @@ public final class OffsetFetchHandler {
      * for new ones.
      */
     private static CompletableFuture<List<String>> deniedTopics(
-            Call call, OffsetFetchRequestGroup group, Groups.Positions positions) {
+            KafkaCall call,
+            OffsetFetchRequestGroup group,
+            GatewayGroupQueries.Positions positions) {
         Set<String> seen =
                 positions.committed().stream()
                         .map(GroupPosition::getTopic)
@@ -210,7 +213,7 @@ public final class OffsetFetchHandler {
                         .toList();
         return doubtful.isEmpty() || call.session.isAnonymous()
                 ? CompletableFuture.completedFuture(List.of())
-                : Topics.leaders(call.caller(), doubtful)
+                : GatewayTopicQueries.leaders(call.caller(), doubtful)
                         .thenApply(WatchTopicsResponse::getDeniedTopicsList);
     }
 
@@ -226,13 +229,13 @@ public final class OffsetFetchHandler {
     }
 
     private static OffsetFetchResponseGroup describe(
-            OffsetFetchRequestGroup group, Groups.Positions positions, Errors error) {
-        Map<Partition, GroupPosition> stored = new LinkedHashMap<>();
+            OffsetFetchRequestGroup group, GatewayGroupQueries.Positions positions, Errors error) {
+        Map<KafkaPartition, GroupPosition> stored = new LinkedHashMap<>();
         for (GroupPosition position : positions.committed()) {
-            stored.put(new Partition(position.getTopic(), position.getPartition()), position);
+            stored.put(new KafkaPartition(position.getTopic(), position.getPartition()), position);
         }
         Map<String, OffsetFetchResponseTopics> topics = new LinkedHashMap<>();
-        for (Partition wanted : group.topics() == null ? stored.keySet() : named(group)) {
+        for (KafkaPartition wanted : group.topics() == null ? stored.keySet() : named(group)) {
             topics.computeIfAbsent(
                             wanted.topic(), name -> new OffsetFetchResponseTopics().setName(name))
                     .partitions()
@@ -248,11 +251,11 @@ public final class OffsetFetchHandler {
                 .setTopics(List.copyOf(topics.values()));
     }
 
-    private static Set<Partition> named(OffsetFetchRequestGroup group) {
-        Set<Partition> partitions = new LinkedHashSet<>();
+    private static Set<KafkaPartition> named(OffsetFetchRequestGroup group) {
+        Set<KafkaPartition> partitions = new LinkedHashSet<>();
         for (OffsetFetchRequestTopics topic : group.topics()) {
             topic.partitionIndexes()
-                    .forEach(number -> partitions.add(new Partition(topic.name(), number)));
+                    .forEach(number -> partitions.add(new KafkaPartition(topic.name(), number)));
         }
         return partitions;
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol.groups;
 
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.ShareGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
@@ -15,7 +15,7 @@ public final class ShareGroupHeartbeatHandler {
     private ShareGroupHeartbeatHandler() {}
 
     public static CompletableFuture<ShareGroupHeartbeatResponseData> answer(
-            ShareGroupHeartbeatRequestData request, Call call) {
+            ShareGroupHeartbeatRequestData request, KafkaCall call) {
         return CompletableFuture.completedFuture(
                 new ShareGroupHeartbeatResponseData()
                         .setErrorCode(Errors.UNSUPPORTED_VERSION.code())

@@ -3,13 +3,13 @@ package io.taffrail.kafka.protocol.groups;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
-import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
 import io.taffrail.kafka.group.ChosenProtocol;
+import io.taffrail.kafka.group.KafkaGroupError;
 import io.taffrail.kafka.group.SyncAnswer;
-import io.taffrail.kafka.group.Verdict;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Refusals;
+import io.taffrail.kafka.protocol.session.KafkaCall;
+import io.taffrail.kafka.protocol.session.KafkaRefusalLog;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -24,7 +24,7 @@ public final class SyncGroupHandler {
     private SyncGroupHandler() {}
 
     public static CompletableFuture<SyncGroupResponseData> answer(
-            SyncGroupRequestData request, Call call) {
+            SyncGroupRequestData request, KafkaCall call) {
         Map<String, ByteString> assignments = new HashMap<>();
         request.assignments()
                 .forEach(each ->
@@ -46,18 +46,18 @@ public final class SyncGroupHandler {
                                 ? response(answer)
                                 : new SyncGroupResponseData()
                                         .setErrorCode(
-                                                Refusals.logged(
+                                                KafkaRefusalLog.logged(
                                                                 Errors.COORDINATOR_NOT_AVAILABLE,
                                                                 "a request of group "
                                                                         + request.groupId(),
-                                                                Failures.of(thrown))
+                                                                GatewayCallFailures.of(thrown))
                                                         .code()));
     }
 
     private static SyncGroupResponseData response(SyncAnswer answer) {
         SyncGroupResponseData response =
                 new SyncGroupResponseData().setErrorCode(KafkaErrors.code(answer.verdict()));
-        return answer.verdict() == Verdict.NONE
+        return answer.verdict() == KafkaGroupError.NONE
                 ? response.setProtocolType(answer.protocolType())
                         .setProtocolName(answer.protocol())
                         .setAssignment(answer.assignment().toByteArray())

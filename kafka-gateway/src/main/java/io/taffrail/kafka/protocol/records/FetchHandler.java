@@ -3,14 +3,14 @@ package io.taffrail.kafka.protocol.records;
 
 import com.google.common.util.concurrent.RateLimiter;
 import io.taffrail.api.v1.Isolation;
-import io.taffrail.kafka.cluster.Partition;
-import io.taffrail.kafka.cluster.ReadSlot;
-import io.taffrail.kafka.cluster.Reads;
-import io.taffrail.kafka.protocol.convert.Chunks;
+import io.taffrail.kafka.cluster.GatewayFetchSlot;
+import io.taffrail.kafka.cluster.GatewayFetchStream;
+import io.taffrail.kafka.cluster.KafkaPartition;
+import io.taffrail.kafka.protocol.convert.FetchedBatchConverter;
+import io.taffrail.kafka.protocol.convert.FetchedRecordBuffers;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.convert.OutgoingRecords;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Refusals;
+import io.taffrail.kafka.protocol.session.KafkaCall;
+import io.taffrail.kafka.protocol.session.KafkaRefusalLog;
 import io.taffrail.kafka.protocol.session.UnreadableBatches;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -58,28 +58,28 @@ public final class FetchHandler {
     private static final short FIRST_VERSION_THAT_SKIPS_GAPS = 11;
 
     private final FetchRequestData request;
-    private final Call call;
-    private final Reads reads;
-    private final List<Reads.Wish> wishes;
+    private final KafkaCall call;
+    private final GatewayFetchStream reads;
+    private final List<GatewayFetchStream.WantedPartition> wishes;
     private final CompletableFuture<FetchResponseData> answer = new CompletableFuture<>();
-    private List<ReadSlot> slots = List.of();
+    private List<GatewayFetchSlot> slots = List.of();
     private Future<?> timer; // null until the request waits
     private boolean endsAreFresh;
     private boolean waitIsOver;
     private boolean checkIsDue;
     private long sentBytes;
 
-    private FetchHandler(FetchRequestData request, Call call) {
+    private FetchHandler(FetchRequestData request, KafkaCall call) {
         this.request = request;
         this.call = call;
         this.reads = call.session.reads();
-        Map<Partition, Reads.Wish> byPartition = new LinkedHashMap<>();
+        Map<KafkaPartition, GatewayFetchStream.WantedPartition> byPartition = new LinkedHashMap<>();
         for (FetchTopic topic : request.topics()) {
             for (FetchPartition each : topic.partitions()) {
-                Partition partition = new Partition(topic.topic(), each.partition());
+                KafkaPartition partition = new KafkaPartition(topic.topic(), each.partition());
                 byPartition.put(
                         partition,
-                        new Reads.Wish(
+                        new GatewayFetchStream.WantedPartition(
                                 partition,
                                 each.fetchOffset(),
                                 each.currentLeaderEpoch(),
@@ -91,7 +91,8 @@ public final class FetchHandler {
         this.wishes = List.copyOf(byPartition.values());
     }
 
-    public static CompletableFuture<FetchResponseData> answer(FetchRequestData request, Call call) {
+    public static CompletableFuture<FetchResponseData> answer(
+            FetchRequestData request, KafkaCall call) {
         if (request.sessionEpoch() > 0) {
             return CompletableFuture.completedFuture(
                     new FetchResponseData().setErrorCode(Errors.FETCH_SESSION_ID_NOT_FOUND.code()));
@@ -141,12 +142,12 @@ public final class FetchHandler {
         if (!endsAreFresh) {
             return;
         }
-        long bytes = slots.stream().mapToLong(ReadSlot::bufferedBytes).sum();
+        long bytes = slots.stream().mapToLong(GatewayFetchSlot::bufferedBytes).sum();
         boolean isEnough =
                 bytes > 0
                         && (waitIsOver
                                 || bytes >= Math.min(request.minBytes(), MAX_RESPONSE_BYTES / 2)
-                                || slots.stream().anyMatch(ReadSlot::isFull));
+                                || slots.stream().anyMatch(GatewayFetchSlot::isFull));
         // A failure that passes is reported after the wait, because the client would repeat its
         // request at once.
         boolean hasFailed =
@@ -164,7 +165,7 @@ public final class FetchHandler {
                 || slots.stream().anyMatch(slot -> gapToSend(slot).isPresent())
                 || hasFailed
                 || ((waitIsOver || request.minBytes() <= 0)
-                        && slots.stream().allMatch(ReadSlot::isSettled))) {
+                        && slots.stream().allMatch(GatewayFetchSlot::isSettled))) {
             respond();
         }
     }
@@ -181,7 +182,7 @@ public final class FetchHandler {
      * Repeats a gap only after the wait, because KafkaJS does not pass an empty batch, and asks
      * again at once.
      */
-    private Optional<ReadSlot.Gap> gapToSend(ReadSlot slot) {
+    private Optional<GatewayFetchSlot.Gap> gapToSend(GatewayFetchSlot slot) {
         return slot.gap()
                 .filter(gap ->
                         call.version() >= FIRST_VERSION_THAT_SKIPS_GAPS
@@ -210,8 +211,8 @@ public final class FetchHandler {
     }
 
     private PartitionData partition(int index) {
-        ReadSlot slot = slots.get(index);
-        Reads.Wish wish = wishes.get(index);
+        GatewayFetchSlot slot = slots.get(index);
+        GatewayFetchStream.WantedPartition wish = wishes.get(index);
         PartitionData data =
                 new PartitionData()
                         .setPartitionIndex(wish.partition().number())
@@ -222,7 +223,7 @@ public final class FetchHandler {
                                 wish.isolation() == Isolation.ISOLATION_READ_COMMITTED
                                         ? List.of()
                                         : null)
-                        .setRecords(Chunks.NONE);
+                        .setRecords(FetchedRecordBuffers.NONE);
         if (isFenced(index) || slot.failure().isPresent()) {
             Errors error =
                     slot.failure()
@@ -231,23 +232,25 @@ public final class FetchHandler {
             reads.drop(slot);
             return data.setErrorCode(error.code());
         }
-        Optional<ReadSlot.Gap> gap = gapToSend(slot);
+        Optional<GatewayFetchSlot.Gap> gap = gapToSend(slot);
         if (gap.isPresent()) {
             slot.onGapSent();
-            return data.setRecords(new Chunks(List.of(OutgoingRecords.of(gap.get()))));
+            return data.setRecords(
+                    new FetchedRecordBuffers(List.of(FetchedBatchConverter.of(gap.get()))));
         }
         // The first records may exceed the limit, or a large batch would stop the client.
         long maxBytes =
                 Math.min(
                         wish.maxBytes(),
                         Math.min(request.maxBytes(), MAX_RESPONSE_BYTES) - sentBytes);
-        Chunks records = new Chunks(reads.take(slot, maxBytes, sentBytes == 0));
+        FetchedRecordBuffers records =
+                new FetchedRecordBuffers(reads.take(slot, maxBytes, sentBytes == 0));
         call.holdRecords(records.sizeInBytes());
         sentBytes += records.sizeInBytes();
         return data.setRecords(records);
     }
 
-    private Errors errorOf(Reads.Wish wish, LogFailure failure) {
+    private Errors errorOf(GatewayFetchStream.WantedPartition wish, LogFailure failure) {
         if (failure.error() == LogError.BATCH_TOO_LARGE) {
             call.session
                     .services
@@ -277,7 +280,7 @@ public final class FetchHandler {
                     PlainText.line(wish.partition().topic()),
                     PlainText.line(failure.message()));
         }
-        return Refusals.logged(
+        return KafkaRefusalLog.logged(
                 KafkaErrors.ofRead(failure),
                 "a read of topic " + wish.partition().topic(),
                 failure);

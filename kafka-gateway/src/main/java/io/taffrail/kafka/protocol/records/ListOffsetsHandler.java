@@ -4,8 +4,8 @@ package io.taffrail.kafka.protocol.records;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
-import io.taffrail.kafka.cluster.Partition;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.cluster.KafkaPartition;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.ListOffsetsRequestData;
 import org.apache.kafka.common.message.ListOffsetsRequestData.ListOffsetsPartition;
@@ -24,7 +24,7 @@ public final class ListOffsetsHandler {
     private ListOffsetsHandler() {}
 
     public static CompletableFuture<ListOffsetsResponseData> answer(
-            ListOffsetsRequestData request, Call call) {
+            ListOffsetsRequestData request, KafkaCall call) {
         ListOffsetsResponseData response = new ListOffsetsResponseData();
         OffsetQueries queries = new OffsetQueries();
         queries.setIsolation(IsolationLevels.of(request.isolationLevel()));
@@ -39,7 +39,7 @@ public final class ListOffsetsHandler {
                     answer.setErrorCode(Errors.UNSUPPORTED_VERSION.code());
                 } else {
                     queries.add(
-                            new Partition(topic.name(), each.partitionIndex()),
+                            new KafkaPartition(topic.name(), each.partitionIndex()),
                             each.currentLeaderEpoch(),
                             target(each.timestamp()),
                             found -> fill(answer, found, call.version()),

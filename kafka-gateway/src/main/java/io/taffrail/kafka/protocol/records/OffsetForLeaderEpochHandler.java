@@ -2,8 +2,8 @@
 package io.taffrail.kafka.protocol.records;
 
 import io.taffrail.api.v1.OffsetQuery;
-import io.taffrail.kafka.cluster.Partition;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.cluster.KafkaPartition;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData;
 import org.apache.kafka.common.message.OffsetForLeaderEpochRequestData.OffsetForLeaderPartition;
@@ -21,7 +21,7 @@ public final class OffsetForLeaderEpochHandler {
     private OffsetForLeaderEpochHandler() {}
 
     public static CompletableFuture<OffsetForLeaderEpochResponseData> answer(
-            OffsetForLeaderEpochRequestData request, Call call) {
+            OffsetForLeaderEpochRequestData request, KafkaCall call) {
         OffsetForLeaderEpochResponseData response = new OffsetForLeaderEpochResponseData();
         OffsetQueries queries = new OffsetQueries();
         for (OffsetForLeaderTopic topic : request.topics()) {
@@ -33,7 +33,7 @@ public final class OffsetForLeaderEpochHandler {
                 answers.partitions().add(answer);
                 if (each.leaderEpoch() >= 0) {
                     queries.add(
-                            new Partition(topic.topic(), each.partition()),
+                            new KafkaPartition(topic.topic(), each.partition()),
                             each.currentLeaderEpoch(),
                             OffsetQuery.newBuilder().setEndOfEpoch(each.leaderEpoch()),
                             found ->

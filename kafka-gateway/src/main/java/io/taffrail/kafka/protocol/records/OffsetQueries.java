@@ -6,9 +6,9 @@ import io.taffrail.api.v1.ListOffsetsRequest;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.api.v1.OffsetQuery;
 import io.taffrail.api.v1.OffsetResult;
-import io.taffrail.kafka.cluster.Caller;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Partition;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayCaller;
+import io.taffrail.kafka.cluster.KafkaPartition;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +36,7 @@ public final class OffsetQueries {
      * @param leaderEpoch newest epoch that the client knows, or a negative number
      */
     public void add(
-            Partition partition,
+            KafkaPartition partition,
             int leaderEpoch,
             OffsetQuery.Builder query,
             Consumer<OffsetResult> found,
@@ -49,7 +49,7 @@ public final class OffsetQueries {
     }
 
     /** Makes the calls, and passes each result to its receiver. */
-    public CompletableFuture<Void> ask(Caller caller) {
+    public CompletableFuture<Void> ask(GatewayCaller caller) {
         CompletableFuture<Void> asked = CompletableFuture.completedFuture(null);
         for (int first = 0; first < receivers.size(); first += MAX_QUERIES) {
             int from = first;
@@ -60,7 +60,7 @@ public final class OffsetQueries {
         return asked;
     }
 
-    private CompletableFuture<Void> ask(Caller caller, int from, int to) {
+    private CompletableFuture<Void> ask(GatewayCaller caller, int from, int to) {
         ListOffsetsRequest part =
                 ListOffsetsRequest.newBuilder()
                         .setIsolation(request.getIsolation())
@@ -71,11 +71,13 @@ public final class OffsetQueries {
                     for (int i = from; i < to; i++) {
                         Receiver receiver = receivers.get(i);
                         if (thrown != null) {
-                            receiver.failed.accept(KafkaErrors.ofRead(Failures.of(thrown)));
+                            receiver.failed.accept(
+                                    KafkaErrors.ofRead(GatewayCallFailures.of(thrown)));
                         } else if (response.getResults(i - from).hasError()) {
                             receiver.failed.accept(
                                     KafkaErrors.ofRead(
-                                            Failures.of(response.getResults(i - from).getError())));
+                                            GatewayCallFailures.of(
+                                                    response.getResults(i - from).getError())));
                         } else {
                             receiver.found.accept(response.getResults(i - from));
                         }

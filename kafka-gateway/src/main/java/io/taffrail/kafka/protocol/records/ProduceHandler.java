@@ -3,16 +3,16 @@ package io.taffrail.kafka.protocol.records;
 
 import com.google.common.util.concurrent.RateLimiter;
 import io.taffrail.api.v1.Acks;
-import io.taffrail.kafka.cluster.Appends;
 import io.taffrail.kafka.cluster.ConvertedBatch;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Partition;
-import io.taffrail.kafka.memory.Memory;
-import io.taffrail.kafka.protocol.convert.IncomingRecords;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayProduceStream;
+import io.taffrail.kafka.cluster.KafkaPartition;
+import io.taffrail.kafka.memory.GatewayMemoryPlan;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.convert.ProducedBatchConverter;
+import io.taffrail.kafka.protocol.session.KafkaCall;
+import io.taffrail.kafka.protocol.session.KafkaRefusalLog;
 import io.taffrail.kafka.protocol.session.ProduceResponseSize;
-import io.taffrail.kafka.protocol.session.Refusals;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.PlainText;
@@ -50,7 +50,7 @@ public final class ProduceHandler {
     private ProduceHandler() {}
 
     public static CompletableFuture<ProduceResponseData> answer(
-            ProduceRequestData request, Call call) {
+            ProduceRequestData request, KafkaCall call) {
         ProduceResponseData response = new ProduceResponseData();
         List<CompletableFuture<PartitionProduceResponse>> results = new ArrayList<>();
         for (TopicProduceData topic : request.topicData()) {
@@ -71,7 +71,7 @@ public final class ProduceHandler {
                                                         : failed(
                                                                 answer,
                                                                 topic.name(),
-                                                                Failures.of(thrown))));
+                                                                GatewayCallFailures.of(thrown))));
             }
         }
         if (call.isSilent()) {
@@ -91,7 +91,7 @@ public final class ProduceHandler {
      * Closes the connection after a failure, which is the only sign that a producer with acks=0
      * gets.
      */
-    private static void reportLosses(TopicProduceResponse topic, Call call) {
+    private static void reportLosses(TopicProduceResponse topic, KafkaCall call) {
         for (PartitionProduceResponse each : topic.partitionResponses()) {
             if (each.errorCode() == 0) {
                 continue;
@@ -108,8 +108,8 @@ public final class ProduceHandler {
         }
     }
 
-    private static CompletableFuture<Appends.Stored> append(
-            ProduceRequestData request, String topic, PartitionProduceData data, Call call) {
+    private static CompletableFuture<GatewayProduceStream.Stored> append(
+            ProduceRequestData request, String topic, PartitionProduceData data, KafkaCall call) {
         try {
             if (data.index() < 0) {
                 throw new RefusedException(
@@ -125,37 +125,38 @@ public final class ProduceHandler {
             }
             return call.session
                     .appends()
-                    .append(new Partition(topic, data.index()), options(request, call), batch);
+                    .append(new KafkaPartition(topic, data.index()), options(request, call), batch);
         } catch (RefusedException e) {
             return CompletableFuture.failedFuture(e);
         }
     }
 
     /** A batch that turns out to be large waits until no other thread converts any. */
-    private static ProducedBatch convert(MemoryRecords records, Memory memory)
+    private static ProducedBatch convert(MemoryRecords records, GatewayMemoryPlan memory)
             throws RefusedException {
         try {
-            return IncomingRecords.convert(records, memory.usualBatchBytes());
+            return ProducedBatchConverter.convert(records, memory.usualBatchBytes());
         } catch (RefusedException e) {
             if (e.failure().error() != LogError.BATCH_TOO_LARGE
                     || memory.usualBatchBytes() == memory.maxBatchBytes()) {
                 throw e;
             }
         }
-        memory.conversions().acquireUninterruptibly(Memory.CONVERSIONS);
+        memory.conversions().acquireUninterruptibly(GatewayMemoryPlan.CONVERSIONS);
         try {
-            return IncomingRecords.convert(records, memory.maxBatchBytes());
+            return ProducedBatchConverter.convert(records, memory.maxBatchBytes());
         } finally {
-            memory.conversions().release(Memory.CONVERSIONS);
+            memory.conversions().release(GatewayMemoryPlan.CONVERSIONS);
         }
     }
 
-    private static Appends.Options options(ProduceRequestData request, Call call) {
+    private static GatewayProduceStream.Options options(
+            ProduceRequestData request, KafkaCall call) {
         int timeoutMs = Math.max(0, Math.min(request.timeoutMs(), LONGEST_WAIT_MS));
         // acks=1 is the default of older clients, and would lose records with their leader.
         // Java's client recovers from UNKNOWN_PRODUCER_ID, and so keeps the order of its first
         // batches too.
-        return new Appends.Options(
+        return new GatewayProduceStream.Options(
                 request.acks() == 0 ? Acks.ACKS_LEADER : Acks.ACKS_ALL,
                 timeoutMs,
                 call.isSilent() || timeoutMs == 0 ? RETRY_MS : Math.min(RETRY_MS, timeoutMs / 2),
@@ -163,7 +164,7 @@ public final class ProduceHandler {
     }
 
     private static PartitionProduceResponse stored(
-            PartitionProduceResponse answer, Appends.Stored stored) {
+            PartitionProduceResponse answer, GatewayProduceStream.Stored stored) {
         if (!stored.ack().hasBaseOffset()) {
             return answer; // a retry whose offsets the leader has forgotten
         }
@@ -176,7 +177,7 @@ public final class ProduceHandler {
         // Without a log start, the Java client repeats a batch of an unknown producer instead of
         // raising its epoch.
         return answer.setErrorCode(
-                        Refusals.logged(
+                        KafkaRefusalLog.logged(
                                         KafkaErrors.ofPartition(failure),
                                         "a write to topic " + topic,
                                         failure)

@@ -24,7 +24,7 @@ public final class ApiVersionsHandler {
     private ApiVersionsHandler() {}
 
     public static CompletableFuture<ApiVersionsResponseData> answer(
-            ApiVersionsRequestData request, Call call) {
+            ApiVersionsRequestData request, KafkaCall call) {
         call.session.software = request.clientSoftwareName();
         ApiVersionsResponseData response = supported(call);
         if (call.version() >= FIRST_VERSION_WITH_FEATURES) {
@@ -47,14 +47,14 @@ public final class ApiVersionsHandler {
     }
 
     /** Answers a version that is too new. The client asks again with one of the list. */
-    static CompletableFuture<ApiVersionsResponseData> refuse(Call call) {
+    static CompletableFuture<ApiVersionsResponseData> refuse(KafkaCall call) {
         return CompletableFuture.completedFuture(
                 supported(call).setErrorCode(Errors.UNSUPPORTED_VERSION.code()));
     }
 
-    private static ApiVersionsResponseData supported(Call call) {
+    private static ApiVersionsResponseData supported(KafkaCall call) {
         ApiVersionsResponseData response = new ApiVersionsResponseData();
-        for (Api<?> api : call.session.services.apis()) {
+        for (SupportedKafkaApi<?> api : call.session.services.apis()) {
             // librdkafka does not compress unless Produce begins at 0. Kafka claims that too
             // (KAFKA-18659).
             short first = api.key() == ApiKeys.PRODUCE ? 0 : api.key().oldestVersion();

@@ -2,7 +2,7 @@
 package io.taffrail.kafka.protocol.session;
 
 import com.google.common.collect.Maps;
-import io.taffrail.kafka.cluster.Access;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
 import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
 import java.util.Map;
@@ -63,13 +63,13 @@ public record AuthorizedOperations(Predicate<Permission> allows) {
     /** Lets {@code add} put them into a response, if the client has asked for them. */
     public static <R> CompletableFuture<R> ifAsked(
             boolean isAsked,
-            Call call,
+            KafkaCall call,
             CompletableFuture<R> response,
             BiConsumer<AuthorizedOperations, R> add) {
         return !isAsked
                 ? response
                 : response.thenCompose(answer ->
-                        Access.rights(call.caller())
+                        GatewayAccessCalls.rights(call.caller())
                                 .thenApply(rights -> {
                                     add.accept(new AuthorizedOperations(rights::allows), answer);
                                     return answer;

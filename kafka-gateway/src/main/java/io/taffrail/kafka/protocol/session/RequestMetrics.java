@@ -121,9 +121,9 @@ public final class RequestMetrics {
     private final MeterRegistry registry;
     private final Map<ApiKeys, Counter> requests = new EnumMap<>(ApiKeys.class);
 
-    public RequestMetrics(MeterRegistry registry, List<Api<?>> apis) {
+    public RequestMetrics(MeterRegistry registry, List<SupportedKafkaApi<?>> apis) {
         this.registry = registry;
-        for (Api<?> api : apis) {
+        for (SupportedKafkaApi<?> api : apis) {
             requests.put(
                     api.key(),
                     Counter.builder("taffrail.kafka.requests")

@@ -7,8 +7,8 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import io.taffrail.api.v1.SignInRequest;
 import io.taffrail.api.v1.SignInResponse;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.SignIn;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewaySignInCall;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
@@ -40,9 +40,9 @@ public final class SaslAuthenticateHandler {
     private SaslAuthenticateHandler() {}
 
     public static CompletableFuture<SaslAuthenticateResponseData> answer(
-            SaslAuthenticateRequestData request, Call call) {
+            SaslAuthenticateRequestData request, KafkaCall call) {
         Optional<String> mechanism = call.session.mechanism;
-        Optional<SignIn> scram = call.session.scram;
+        Optional<GatewaySignInCall> scram = call.session.scram;
         call.session.mechanism = Optional.empty();
         call.session.scram = Optional.empty();
         String message = new String(request.authBytes(), UTF_8);
@@ -63,7 +63,7 @@ public final class SaslAuthenticateHandler {
     }
 
     private static CompletableFuture<SaslAuthenticateResponseData> relay(
-            Call call, SignIn signIn, SignInRequest request) {
+            KafkaCall call, GatewaySignInCall signIn, SignInRequest request) {
         return signIn.send(request)
                 .thenApply(answer ->
                         (request.hasScramStart()
@@ -71,7 +71,7 @@ public final class SaslAuthenticateHandler {
                                         : accept(call, request, answer))
                                 .setAuthBytes(answer.getScramMessage().getBytes(UTF_8)))
                 .exceptionallyCompose(thrown -> {
-                    LogFailure failure = Failures.of(thrown);
+                    LogFailure failure = GatewayCallFailures.of(thrown);
                     if (failure.error() == LogError.NODE_TOO_OLD) {
                         // A broker without a certificate does not offer SignIn.
                         return completedFuture(
@@ -82,13 +82,14 @@ public final class SaslAuthenticateHandler {
                     }
                     // A refusal is final for the client, so a passing failure only ends the
                     // connection.
-                    return Failures.passes(failure)
+                    return GatewayCallFailures.passes(failure)
                             ? failedFuture(thrown)
                             : completedFuture(refuse(call, failure.message()));
                 });
     }
 
-    private static SaslAuthenticateResponseData challenge(Call call, SignIn signIn) {
+    private static SaslAuthenticateResponseData challenge(
+            KafkaCall call, GatewaySignInCall signIn) {
         if (call.isAbandoned()) {
             signIn.cancel();
         } else {
@@ -99,7 +100,7 @@ public final class SaslAuthenticateHandler {
     }
 
     private static SaslAuthenticateResponseData accept(
-            Call call, SignInRequest request, SignInResponse answer) {
+            KafkaCall call, SignInRequest request, SignInResponse answer) {
         String before = call.caller().principal();
         if (answer.getPrincipal().isEmpty()) {
             return refuse(call, NO_TOKENS);
@@ -132,11 +133,11 @@ public final class SaslAuthenticateHandler {
                 : remainingMs - Math.min(MARGIN_MS, remainingMs / 2);
     }
 
-    private static SaslAuthenticateResponseData refuse(Call call, String why) {
+    private static SaslAuthenticateResponseData refuse(KafkaCall call, String why) {
         return refuse(call, Errors.SASL_AUTHENTICATION_FAILED, why);
     }
 
-    private static SaslAuthenticateResponseData refuse(Call call, Errors error, String why) {
+    private static SaslAuthenticateResponseData refuse(KafkaCall call, Errors error, String why) {
         call.refuseSignIn(why);
         return new SaslAuthenticateResponseData().setErrorCode(error.code()).setErrorMessage(why);
     }

@@ -3,7 +3,7 @@ package io.taffrail.kafka.protocol.session;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
-import io.taffrail.model.access.Mechanism;
+import io.taffrail.model.access.ScramVariant;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.SaslHandshakeRequestData;
@@ -16,13 +16,13 @@ public final class SaslHandshakeHandler {
             List.of(
                     SaslTokens.OAUTHBEARER,
                     SaslTokens.PLAIN,
-                    Mechanism.SCRAM_SHA_256.toString(),
-                    Mechanism.SCRAM_SHA_512.toString());
+                    ScramVariant.SCRAM_SHA_256.toString(),
+                    ScramVariant.SCRAM_SHA_512.toString());
 
     private SaslHandshakeHandler() {}
 
     public static CompletableFuture<SaslHandshakeResponseData> answer(
-            SaslHandshakeRequestData request, Call call) {
+            SaslHandshakeRequestData request, KafkaCall call) {
         Errors error = Errors.NONE;
         if (!call.session.takesSasl()) {
             error = Errors.ILLEGAL_SASL_STATE;

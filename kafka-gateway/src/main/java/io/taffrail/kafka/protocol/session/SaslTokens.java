@@ -9,7 +9,7 @@ import io.taffrail.api.v1.SignInRequest;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
-import io.taffrail.model.access.Mechanism;
+import io.taffrail.model.access.ScramVariant;
 import java.io.IOException;
 import java.util.Base64;
 import java.util.OptionalLong;
@@ -39,7 +39,8 @@ final class SaslTokens {
         SignInRequest.Builder request = SignInRequest.newBuilder();
         if (!mechanism.equals(OAUTHBEARER)) {
             request.getScramStartBuilder()
-                    .setMechanism(UserTranslator.toProto(Mechanism.named(mechanism).orElseThrow()))
+                    .setMechanism(
+                            UserTranslator.toProto(ScramVariant.named(mechanism).orElseThrow()))
                     .setClientFirst(message);
             return request.build();
         }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol.session;
 
-import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.time.Duration;
@@ -25,31 +25,31 @@ public final class SignedInUsers {
     private static final int KEYS_IN_A_REVIEW = 100;
 
     /** Sessions by their user's key, of which the next to review is first. */
-    private final Map<String, Set<Session>> sessions = new LinkedHashMap<>();
+    private final Map<String, Set<KafkaSession>> sessions = new LinkedHashMap<>();
 
     private final Set<String> asking = ConcurrentHashMap.newKeySet();
 
-    synchronized void add(String key, Session session) {
+    synchronized void add(String key, KafkaSession session) {
         sessions.computeIfAbsent(key, first -> new HashSet<>()).add(session);
     }
 
-    synchronized void remove(String key, Session session) {
+    synchronized void remove(String key, KafkaSession session) {
         sessions.computeIfPresent(
                 key, (same, all) -> all.remove(session) && all.isEmpty() ? null : all);
     }
 
     public synchronized void review() {
         for (String key : sessions.keySet().stream().limit(KEYS_IN_A_REVIEW).toList()) {
-            Set<Session> all = sessions.remove(key);
+            Set<KafkaSession> all = sessions.remove(key);
             sessions.put(key, all);
             if (asking.add(key)) {
-                Session any = all.iterator().next();
+                KafkaSession any = all.iterator().next();
                 any.thread().execute(() -> ask(key, any));
             }
         }
     }
 
-    private void ask(String key, Session session) {
+    private void ask(String key, KafkaSession session) {
         if (!session.hasIdentity()) {
             asking.remove(key);
             return; // its token has expired, and it may send a new one
@@ -60,7 +60,7 @@ public final class SignedInUsers {
                         .whenComplete((valid, thrown) -> {
                             asking.remove(key);
                             if (thrown != null) {
-                                onRefusal(key, Failures.of(thrown));
+                                onRefusal(key, GatewayCallFailures.of(thrown));
                             }
                         });
     }
@@ -72,7 +72,7 @@ public final class SignedInUsers {
         }
     }
 
-    private synchronized List<Session> sessionsOf(String key) {
+    private synchronized List<KafkaSession> sessionsOf(String key) {
         return List.copyOf(sessions.getOrDefault(key, Set.of()));
     }
 }

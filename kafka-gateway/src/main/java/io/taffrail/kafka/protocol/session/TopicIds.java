@@ -3,7 +3,7 @@ package io.taffrail.kafka.protocol.session;
 
 import io.taffrail.api.v1.DescribeTopicRequest;
 import io.taffrail.api.v1.TopicDescription;
-import io.taffrail.kafka.cluster.Topics;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -26,8 +26,8 @@ public final class TopicIds {
     }
 
     /** Returns the topic that has an id. */
-    public static CompletableFuture<TopicDescription> find(Call call, Uuid id) {
-        return Topics.describe(
+    public static CompletableFuture<TopicDescription> find(KafkaCall call, Uuid id) {
+        return GatewayTopicQueries.describe(
                 call.caller(),
                 DescribeTopicRequest.newBuilder().setTopicId(fromKafka(id).toString()));
     }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.protocol.session;
 
-import io.taffrail.kafka.cluster.Partition;
+import io.taffrail.kafka.cluster.KafkaPartition;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Optional;
@@ -21,9 +21,9 @@ public final class UnreadableBatches {
 
     private record Stop(String why, long atNanos) {}
 
-    private final Map<Partition, Stop> stops = new LinkedHashMap<>();
+    private final Map<KafkaPartition, Stop> stops = new LinkedHashMap<>();
 
-    public synchronized void add(Partition partition, String why, long nowNanos) {
+    public synchronized void add(KafkaPartition partition, String why, long nowNanos) {
         if (count(nowNanos) < MAX_PARTITIONS || stops.containsKey(partition)) {
             stops.put(partition, new Stop(why, nowNanos));
         }
@@ -46,7 +46,7 @@ public final class UnreadableBatches {
         if (count == 0) {
             return Optional.empty();
         }
-        Partition first = stops.keySet().iterator().next();
+        KafkaPartition first = stops.keySet().iterator().next();
         String others = count == 1 ? "" : " and " + (count - 1) + " more";
         String summary =
                 "Kafka's consumers at broker %d cannot read %s-%d%s"

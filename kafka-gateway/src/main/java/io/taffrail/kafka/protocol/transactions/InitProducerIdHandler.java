@@ -3,10 +3,10 @@ package io.taffrail.kafka.protocol.transactions;
 
 import io.taffrail.api.v1.InitProducerRequest;
 import io.taffrail.api.v1.LogServiceGrpc;
-import io.taffrail.kafka.cluster.Failures;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.session.Call;
-import io.taffrail.kafka.protocol.session.Refusals;
+import io.taffrail.kafka.protocol.session.KafkaCall;
+import io.taffrail.kafka.protocol.session.KafkaRefusalLog;
 import java.util.concurrent.CompletableFuture;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
@@ -19,7 +19,7 @@ public final class InitProducerIdHandler {
     private InitProducerIdHandler() {}
 
     public static CompletableFuture<InitProducerIdResponseData> answer(
-            InitProducerIdRequestData request, Call call) {
+            InitProducerIdRequestData request, KafkaCall call) {
         InitProducerIdResponseData response = new InitProducerIdResponseData();
         if (request.transactionalId() != null) {
             return TransactionHandlers.init(request, call);
@@ -32,10 +32,11 @@ public final class InitProducerIdHandler {
                         thrown == null
                                 ? response.setProducerId(issued.getProducerId())
                                 : response.setErrorCode(
-                                        Refusals.logged(
-                                                        KafkaErrors.ofGroup(Failures.of(thrown)),
+                                        KafkaRefusalLog.logged(
+                                                        KafkaErrors.ofGroup(
+                                                                GatewayCallFailures.of(thrown)),
                                                         "a new producer",
-                                                        Failures.of(thrown))
+                                                        GatewayCallFailures.of(thrown))
                                                 .code()));
     }
 }

@@ -10,10 +10,10 @@ import io.taffrail.api.v1.OpenWriterRequest;
 import io.taffrail.api.v1.OpenWriterResponse;
 import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.Writer;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Topics;
-import io.taffrail.kafka.protocol.convert.KafkaWriters;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
+import io.taffrail.kafka.protocol.convert.KafkaTransactionTranslator;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.PlainText;
@@ -48,12 +48,12 @@ public final class TransactionHandlers {
     private TransactionHandlers() {}
 
     /** Logs what clients cannot show, because these responses have no message. */
-    static Errors errorOf(Throwable thrown, String transactionalId, ApiKeys api, Call call) {
-        LogFailure failure = Failures.of(thrown);
+    static Errors errorOf(Throwable thrown, String transactionalId, ApiKeys api, KafkaCall call) {
+        LogFailure failure = GatewayCallFailures.of(thrown);
         if (failure.error() == LogError.WRONG_TRANSACTION) {
             return Errors.CONCURRENT_TRANSACTIONS;
         }
-        if (!Failures.passes(failure) || failure.error() == LogError.OVERLOADED) {
+        if (!GatewayCallFailures.passes(failure) || failure.error() == LogError.OVERLOADED) {
             if (LOG_LINES.tryAcquire()) {
                 LOG.warn(
                         "a request for the transactional id {} is refused: {}",
@@ -67,7 +67,7 @@ public final class TransactionHandlers {
                                 >= (api == ApiKeys.INIT_PRODUCER_ID
                                         ? FIRST_INIT_WITH_FENCED
                                         : FIRST_VERSION_WITH_FENCED);
-        return KafkaWriters.errorOf(failure, api, knowsFenced);
+        return KafkaTransactionTranslator.errorOf(failure, api, knowsFenced);
     }
 
     /**
@@ -75,7 +75,7 @@ public final class TransactionHandlers {
      * producer.
      */
     static CompletableFuture<InitProducerIdResponseData> init(
-            InitProducerIdRequestData request, Call call) {
+            InitProducerIdRequestData request, KafkaCall call) {
         InitProducerIdResponseData response = new InitProducerIdResponseData();
         boolean hasId = request.producerId() >= 0;
         if (request.transactionalId().isEmpty() || hasId != (request.producerEpoch() >= 0)) {
@@ -88,7 +88,7 @@ public final class TransactionHandlers {
                     response.setProducerEpoch((short) -1)
                             .setErrorCode(Errors.INVALID_TRANSACTION_TIMEOUT.code()));
         }
-        long former = hasId ? KafkaWriters.fromKafka(request.producerId()) : 0;
+        long former = hasId ? KafkaTransactionTranslator.fromKafka(request.producerId()) : 0;
         OpenWriterRequest open =
                 OpenWriterRequest.newBuilder()
                         .setStaged(true)
@@ -105,7 +105,7 @@ public final class TransactionHandlers {
                 .handle((opened, thrown) ->
                         thrown == null
                                 ? response.setProducerId(
-                                                KafkaWriters.toKafka(
+                                                KafkaTransactionTranslator.toKafka(
                                                         opened.getWriter().getProducerId()))
                                         .setProducerEpoch((short) (opened.getNameWasHeld() ? 1 : 0))
                                 : response.setProducerEpoch((short) -1)
@@ -119,7 +119,7 @@ public final class TransactionHandlers {
     }
 
     private static CompletableFuture<OpenWriterResponse> open(
-            OpenWriterRequest request, Call call) {
+            OpenWriterRequest request, KafkaCall call) {
         return call.caller().callPatiently(TransactionServiceGrpc.getOpenWriterMethod(), request);
     }
 
@@ -128,10 +128,10 @@ public final class TransactionHandlers {
      * pause of this process, the client may have given up, and opened its writer elsewhere.
      */
     private static CompletableFuture<OpenWriterResponse> takeName(
-            OpenWriterRequest request, Call call) {
+            OpenWriterRequest request, KafkaCall call) {
         return open(request.toBuilder().setHolder(0).build(), call)
                 .exceptionallyCompose(thrown -> {
-                    LogFailure failure = Failures.of(thrown);
+                    LogFailure failure = GatewayCallFailures.of(thrown);
                     if (failure.error() != LogError.WRONG_TRANSACTION) {
                         return CompletableFuture.failedFuture(thrown);
                     }
@@ -147,7 +147,7 @@ public final class TransactionHandlers {
     }
 
     private static CompletableFuture<Errors> add(
-            AddToTransactionRequest.Builder request, Call call) {
+            AddToTransactionRequest.Builder request, KafkaCall call) {
         Writer writer = request.getWriter();
         return call.caller()
                 .callPatiently(TransactionServiceGrpc.getAddToTransactionMethod(), request.build())
@@ -174,8 +174,8 @@ public final class TransactionHandlers {
      * Returns whether a client adds partitions to a closed writer again, although it was told to
      * get a new one. kafka-python would abort and try again for ever (K15).
      */
-    private static boolean staysWithAborted(Writer writer, Throwable thrown, Call call) {
-        if (!KafkaWriters.isAbortedAlone(Failures.of(thrown))) {
+    private static boolean staysWithAborted(Writer writer, Throwable thrown, KafkaCall call) {
+        if (!KafkaTransactionTranslator.isAbortedAlone(GatewayCallFailures.of(thrown))) {
             return false;
         }
         long told = call.session.abortedWriterId;
@@ -183,18 +183,18 @@ public final class TransactionHandlers {
         return told == writer.getProducerId();
     }
 
-    private static Errors fenced(Call call) {
+    private static Errors fenced(KafkaCall call) {
         return call.version() >= FIRST_VERSION_WITH_FENCED
                 ? Errors.PRODUCER_FENCED
                 : Errors.INVALID_PRODUCER_EPOCH;
     }
 
     public static CompletableFuture<AddOffsetsToTxnResponseData> addOffsets(
-            AddOffsetsToTxnRequestData request, Call call) {
+            AddOffsetsToTxnRequestData request, KafkaCall call) {
         return add(
                         AddToTransactionRequest.newBuilder()
                                 .setWriter(
-                                        KafkaWriters.of(
+                                        KafkaTransactionTranslator.of(
                                                 request.transactionalId(), request.producerId()))
                                 .addGroupIds(request.groupId()),
                         call)
@@ -202,11 +202,11 @@ public final class TransactionHandlers {
     }
 
     public static CompletableFuture<AddPartitionsToTxnResponseData> addPartitions(
-            AddPartitionsToTxnRequestData request, Call call) {
+            AddPartitionsToTxnRequestData request, KafkaCall call) {
         AddToTransactionRequest.Builder addition =
                 AddToTransactionRequest.newBuilder()
                         .setWriter(
-                                KafkaWriters.of(
+                                KafkaTransactionTranslator.of(
                                         request.v3AndBelowTransactionalId(),
                                         request.v3AndBelowProducerId()));
         request.v3AndBelowTopics()
@@ -229,8 +229,8 @@ public final class TransactionHandlers {
 
     /** Names the partitions that do not exist. Clients then keep the records for the others. */
     private static CompletableFuture<AddPartitionsToTxnResponseData> blame(
-            AddPartitionsToTxnRequestData request, Call call) {
-        return Topics.leaders(
+            AddPartitionsToTxnRequestData request, KafkaCall call) {
+        return GatewayTopicQueries.leaders(
                         call.caller(),
                         request.v3AndBelowTopics().stream()
                                 .map(topic -> topic.name())
@@ -292,8 +292,10 @@ public final class TransactionHandlers {
      * with another number, because the client may have given up long ago, and begun the next
      * transaction elsewhere. A client that still waits repeats its request.
      */
-    public static CompletableFuture<EndTxnResponseData> end(EndTxnRequestData request, Call call) {
-        Writer writer = KafkaWriters.of(request.transactionalId(), request.producerId());
+    public static CompletableFuture<EndTxnResponseData> end(
+            EndTxnRequestData request, KafkaCall call) {
+        Writer writer =
+                KafkaTransactionTranslator.of(request.transactionalId(), request.producerId());
         Map<Long, Integer> numbers = call.session.transactionNumbers();
         EndTransactionRequest.Builder end =
                 EndTransactionRequest.newBuilder().setWriter(writer).setCommit(request.committed());
@@ -306,7 +308,7 @@ public final class TransactionHandlers {
                                 ? Errors.NONE
                                 : Errors.INVALID_TXN_STATE;
                     }
-                    LogFailure failure = Failures.of(thrown);
+                    LogFailure failure = GatewayCallFailures.of(thrown);
                     if (failure.error() == LogError.WRONG_TRANSACTION) {
                         numbers.put(
                                 writer.getProducerId(),
@@ -320,7 +322,7 @@ public final class TransactionHandlers {
                     // Flink gives up a commit only at "fenced", on a new connection (K15).
                     if (request.committed()
                             && end.hasNumber()
-                            && KafkaWriters.isAbortedAlone(failure)) {
+                            && KafkaTransactionTranslator.isAbortedAlone(failure)) {
                         return Errors.INVALID_PRODUCER_ID_MAPPING;
                     }
                     // Flink logs this one and goes on, so an old savepoint still starts.

@@ -14,21 +14,21 @@ import io.taffrail.api.v1.StagedState;
 import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.WatchTopicsResponse;
 import io.taffrail.api.v1.WriterDescription;
-import io.taffrail.kafka.cluster.Access;
-import io.taffrail.kafka.cluster.Caller;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.cluster.Pages;
-import io.taffrail.kafka.cluster.Partition;
-import io.taffrail.kafka.cluster.Topics;
+import io.taffrail.kafka.cluster.GatewayAccessCalls;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.cluster.GatewayCaller;
+import io.taffrail.kafka.cluster.GatewayPagination;
+import io.taffrail.kafka.cluster.GatewayTopicQueries;
+import io.taffrail.kafka.cluster.KafkaPartition;
 import io.taffrail.kafka.protocol.convert.KafkaErrors;
-import io.taffrail.kafka.protocol.convert.KafkaWriters;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.convert.KafkaTransactionTranslator;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.access.Operation;
 import io.taffrail.model.access.Permission;
-import io.taffrail.model.access.Rights;
+import io.taffrail.model.access.PrincipalRights;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -71,7 +71,7 @@ public final class TransactionListHandlers {
     private TransactionListHandlers() {}
 
     private static CompletableFuture<DescribeWritersResponse> writers(
-            Call call, String transactionalId) {
+            KafkaCall call, String transactionalId) {
         return call.caller()
                 .callPatiently(
                         TransactionServiceGrpc.getDescribeWritersMethod(),
@@ -80,11 +80,11 @@ public final class TransactionListHandlers {
 
     /** Returns all writers that are wanted, or those with some ids, a page at a time. */
     private static CompletableFuture<List<WriterDescription>> writers(
-            Call call, Set<Long> kafkaIds, Predicate<WriterDescription> isWanted) {
+            KafkaCall call, Set<Long> kafkaIds, Predicate<WriterDescription> isWanted) {
         DescribeWritersRequest.Builder request = DescribeWritersRequest.newBuilder();
-        kafkaIds.forEach(id -> request.addProducerIds(KafkaWriters.fromKafka(id)));
-        Caller caller = call.caller();
-        return Pages.all(
+        kafkaIds.forEach(id -> request.addProducerIds(KafkaTransactionTranslator.fromKafka(id)));
+        GatewayCaller caller = call.caller();
+        return GatewayPagination.all(
                 token ->
                         caller.callPatiently(
                                 TransactionServiceGrpc.getDescribeWritersMethod(),
@@ -122,7 +122,7 @@ public final class TransactionListHandlers {
 
     /** Lists the ids that this broker coordinates, because clients ask every broker. */
     public static CompletableFuture<ListTransactionsResponseData> list(
-            ListTransactionsRequestData request, Call call) {
+            ListTransactionsRequestData request, KafkaCall call) {
         ListTransactionsResponseData response =
                 new ListTransactionsResponseData()
                         .setUnknownStateFilters(
@@ -136,7 +136,7 @@ public final class TransactionListHandlers {
                 writer ->
                         (ids.isEmpty()
                                         || ids.contains(
-                                                KafkaWriters.toKafka(
+                                                KafkaTransactionTranslator.toKafka(
                                                         writer.getWriter().getProducerId())))
                                 && (states.isEmpty() || states.contains(stateOf(writer)))
                                 && (request.durationFilter() < 0
@@ -155,8 +155,8 @@ public final class TransactionListHandlers {
                                 all.stream().map(TransactionListHandlers::listed).toList()))
                 .exceptionally(thrown ->
                         response.setErrorCode(
-                                KafkaWriters.errorOf(
-                                                Failures.of(thrown),
+                                KafkaTransactionTranslator.errorOf(
+                                                GatewayCallFailures.of(thrown),
                                                 ApiKeys.LIST_TRANSACTIONS,
                                                 false)
                                         .code()));
@@ -165,12 +165,13 @@ public final class TransactionListHandlers {
     private static ListTransactionsResponseData.TransactionState listed(WriterDescription writer) {
         return new ListTransactionsResponseData.TransactionState()
                 .setTransactionalId(writer.getName())
-                .setProducerId(KafkaWriters.toKafka(writer.getWriter().getProducerId()))
+                .setProducerId(
+                        KafkaTransactionTranslator.toKafka(writer.getWriter().getProducerId()))
                 .setTransactionState(stateOf(writer));
     }
 
     public static CompletableFuture<DescribeTransactionsResponseData> describe(
-            DescribeTransactionsRequestData request, Call call) {
+            DescribeTransactionsRequestData request, KafkaCall call) {
         return call.each(
                         request.transactionalIds(),
                         id ->
@@ -189,8 +190,8 @@ public final class TransactionListHandlers {
                                                                                                 .TRANSACTIONAL_ID_NOT_FOUND))))
                                         .exceptionally(thrown ->
                                                 refusal(
-                                                        KafkaWriters.errorOf(
-                                                                Failures.of(thrown),
+                                                        KafkaTransactionTranslator.errorOf(
+                                                                GatewayCallFailures.of(thrown),
                                                                 ApiKeys.DESCRIBE_TRANSACTIONS,
                                                                 false)))
                                         .thenApply(state -> state.setTransactionalId(id)))
@@ -211,7 +212,9 @@ public final class TransactionListHandlers {
                                 writer.getStaged().getBeginTimeMs() == 0
                                         ? -1
                                         : writer.getStaged().getBeginTimeMs())
-                        .setProducerId(KafkaWriters.toKafka(writer.getWriter().getProducerId()));
+                        .setProducerId(
+                                KafkaTransactionTranslator.toKafka(
+                                        writer.getWriter().getProducerId()));
         writer.getStaged().getPartitionsList().stream()
                 .collect(
                         Collectors.groupingBy(
@@ -230,8 +233,8 @@ public final class TransactionListHandlers {
 
     /** Names only the producers that have an open transaction in a partition. */
     public static CompletableFuture<DescribeProducersResponseData> producers(
-            DescribeProducersRequestData request, Call call) {
-        Caller caller = call.caller();
+            DescribeProducersRequestData request, KafkaCall call) {
+        GatewayCaller caller = call.caller();
         ListTransactionsRequest.Builder listing = ListTransactionsRequest.newBuilder();
         request.topics()
                 .forEach(topic ->
@@ -240,7 +243,7 @@ public final class TransactionListHandlers {
                                         listing.addPartitionsBuilder()
                                                 .setTopic(topic.name())
                                                 .setPartition(number)));
-        return Topics.leaders(
+        return GatewayTopicQueries.leaders(
                         caller,
                         request.topics().stream()
                                 .map(topic -> topic.name())
@@ -252,7 +255,7 @@ public final class TransactionListHandlers {
                                 TransactionServiceGrpc.getListTransactionsMethod(),
                                 listing.build()),
                         Shares::new)
-                .thenCombine(Access.rights(caller), Shares::shownTo)
+                .thenCombine(GatewayAccessCalls.rights(caller), Shares::shownTo)
                 .<BiFunction<String, Integer, DescribeProducersResponseData.PartitionResponse>>
                         handle((shares, thrown) ->
                                 thrown == null
@@ -260,8 +263,8 @@ public final class TransactionListHandlers {
                                         : (topic, number) ->
                                                 failed(
                                                         KafkaErrors.ofPartition(
-                                                                Failures.of(thrown)),
-                                                        Failures.of(thrown).message()))
+                                                                GatewayCallFailures.of(thrown)),
+                                                        GatewayCallFailures.of(thrown).message()))
                 .thenApply(answer ->
                         new DescribeProducersResponseData()
                                 .setTopics(
@@ -295,10 +298,10 @@ public final class TransactionListHandlers {
 
     /** Open transactions of the cluster, by partition. */
     private static final class Shares {
-        private final Map<Partition, PartitionLeader> leaders = new HashMap<>();
+        private final Map<KafkaPartition, PartitionLeader> leaders = new HashMap<>();
         private final Set<String> denied;
         private final ListTransactionsResponse listing;
-        private final Map<Partition, List<OpenTransaction>> open;
+        private final Map<KafkaPartition, List<OpenTransaction>> open;
 
         Shares(WatchTopicsResponse topics, ListTransactionsResponse listing) {
             topics.getTopicsList()
@@ -306,7 +309,7 @@ public final class TransactionListHandlers {
                             topic.getPartitionsList()
                                     .forEach(each ->
                                             leaders.put(
-                                                    new Partition(
+                                                    new KafkaPartition(
                                                             topic.getTopic(), each.getPartition()),
                                                     each)));
             this.denied = new HashSet<>(topics.getDeniedTopicsList());
@@ -315,12 +318,13 @@ public final class TransactionListHandlers {
                     listing.getTransactionsList().stream()
                             .collect(
                                     Collectors.groupingBy(each ->
-                                            new Partition(each.getTopic(), each.getPartition())));
+                                            new KafkaPartition(
+                                                    each.getTopic(), each.getPartition())));
         }
 
-        Shares shownTo(Rights rights) {
+        Shares shownTo(PrincipalRights rights) {
             leaders.keySet().stream()
-                    .map(Partition::topic)
+                    .map(KafkaPartition::topic)
                     .filter(topic ->
                             !rights.allows(
                                     Permission.onTopic(Operation.DESCRIBE, topic)
@@ -330,7 +334,7 @@ public final class TransactionListHandlers {
         }
 
         DescribeProducersResponseData.PartitionResponse of(String topic, int number) {
-            PartitionLeader leader = leaders.get(new Partition(topic, number));
+            PartitionLeader leader = leaders.get(new KafkaPartition(topic, number));
             if (leader == null || denied.contains(topic)) {
                 return failed(
                         denied.contains(topic)
@@ -350,11 +354,11 @@ public final class TransactionListHandlers {
             long nowMs = System.currentTimeMillis();
             return new DescribeProducersResponseData.PartitionResponse()
                     .setActiveProducers(
-                            open.getOrDefault(new Partition(topic, number), List.of()).stream()
+                            open.getOrDefault(new KafkaPartition(topic, number), List.of()).stream()
                                     .map(each ->
                                             new DescribeProducersResponseData.ProducerState()
                                                     .setProducerId(
-                                                            KafkaWriters.toKafka(
+                                                            KafkaTransactionTranslator.toKafka(
                                                                     each.getWriter()
                                                                             .getProducerId()))
                                                     .setLastTimestamp(nowMs - each.getAgeMs())

@@ -2,12 +2,12 @@
 package io.taffrail.kafka.protocol.transactions;
 
 import io.taffrail.api.v1.GroupPosition;
-import io.taffrail.kafka.cluster.Failures;
-import io.taffrail.kafka.coordinator.Commit;
-import io.taffrail.kafka.group.Verdict;
-import io.taffrail.kafka.protocol.convert.KafkaWriters;
+import io.taffrail.kafka.cluster.GatewayCallFailures;
+import io.taffrail.kafka.coordinator.KafkaOffsetCommit;
+import io.taffrail.kafka.group.KafkaGroupError;
+import io.taffrail.kafka.protocol.convert.KafkaTransactionTranslator;
 import io.taffrail.kafka.protocol.groups.OffsetCommitHandler;
-import io.taffrail.kafka.protocol.session.Call;
+import io.taffrail.kafka.protocol.session.KafkaCall;
 import io.taffrail.model.LogFailure;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +23,7 @@ public final class TxnOffsetCommitHandler {
     private TxnOffsetCommitHandler() {}
 
     public static CompletableFuture<TxnOffsetCommitResponseData> answer(
-            TxnOffsetCommitRequestData request, Call call) {
+            TxnOffsetCommitRequestData request, KafkaCall call) {
         TxnOffsetCommitResponseData response = new TxnOffsetCommitResponseData();
         List<GroupPosition> positions = new ArrayList<>();
         List<TxnOffsetCommitResponseData.TxnOffsetCommitResponsePartition> pending =
@@ -52,14 +52,15 @@ public final class TxnOffsetCommitHandler {
                 }
             }
         }
-        Commit commit =
-                new Commit(
+        KafkaOffsetCommit commit =
+                new KafkaOffsetCommit(
                         request.groupId(),
                         call.sender(request.memberId(), request.groupInstanceId()),
                         request.generationIdOrMemberEpoch(),
                         positions,
                         Optional.of(
-                                KafkaWriters.of(request.transactionalId(), request.producerId())));
+                                KafkaTransactionTranslator.of(
+                                        request.transactionalId(), request.producerId())));
         return call.coordinator()
                 .commit(call.caller(), commit)
                 .handle((committed, thrown) -> {
@@ -69,7 +70,9 @@ public final class TxnOffsetCommitHandler {
                                 .setErrorCode(
                                         thrown != null
                                                 ? whole
-                                                : committed.verdict() == Verdict.STALE_MEMBER_EPOCH
+                                                : committed.verdict()
+                                                                == KafkaGroupError
+                                                                        .STALE_MEMBER_EPOCH
                                                         ? Errors.ILLEGAL_GENERATION.code()
                                                         : OffsetCommitHandler.code(
                                                                 committed,
@@ -81,8 +84,9 @@ public final class TxnOffsetCommitHandler {
                 });
     }
 
-    private static short code(Throwable thrown, TxnOffsetCommitRequestData request, Call call) {
-        LogFailure failure = Failures.of(thrown);
+    private static short code(
+            Throwable thrown, TxnOffsetCommitRequestData request, KafkaCall call) {
+        LogFailure failure = GatewayCallFailures.of(thrown);
         return switch (failure.error()) {
             case ACCESS_DENIED, TRANSACTION_TOO_LARGE, INVALID_ARGUMENT ->
                     TransactionHandlers.errorOf(

@@ -3,7 +3,7 @@ package io.taffrail.kafka.protocol.convert;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.kafka.group.Verdict;
+import io.taffrail.kafka.group.KafkaGroupError;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.access.Operation;
@@ -19,9 +19,10 @@ class KafkaErrorsTest {
 
     @Test
     void aCommitThatMayPassLaterKeepsTheClientAtItsCoordinator() {
-        assertThat(KafkaErrors.ofCommit(Verdict.COORDINATOR_NOT_AVAILABLE))
+        assertThat(KafkaErrors.ofCommit(KafkaGroupError.COORDINATOR_NOT_AVAILABLE))
                 .isEqualTo(Errors.COORDINATOR_LOAD_IN_PROGRESS);
-        assertThat(KafkaErrors.ofCommit(Verdict.NOT_COORDINATOR)).isEqualTo(Errors.NOT_COORDINATOR);
+        assertThat(KafkaErrors.ofCommit(KafkaGroupError.NOT_COORDINATOR))
+                .isEqualTo(Errors.NOT_COORDINATOR);
     }
 
     @Test

@@ -16,16 +16,16 @@ import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.GroupServiceGrpc;
-import io.taffrail.kafka.cluster.Brokers;
-import io.taffrail.kafka.coordinator.Coordinator;
-import io.taffrail.kafka.memory.Memory;
+import io.taffrail.kafka.cluster.GatewayBrokerChannels;
+import io.taffrail.kafka.coordinator.KafkaGroupCoordinator;
+import io.taffrail.kafka.memory.GatewayMemoryPlan;
 import io.taffrail.kafka.protocol.SupportedKafkaApis;
+import io.taffrail.kafka.protocol.session.GatewayServices;
+import io.taffrail.kafka.protocol.session.KafkaSession;
 import io.taffrail.kafka.protocol.session.RequestMetrics;
-import io.taffrail.kafka.protocol.session.Services;
-import io.taffrail.kafka.protocol.session.Session;
 import io.taffrail.kafka.protocol.session.SignedInUsers;
-import io.taffrail.kafka.server.Conversation;
-import io.taffrail.kafka.server.Entrance;
+import io.taffrail.kafka.server.KafkaListenerSecurity;
+import io.taffrail.kafka.server.KafkaRequestProcessor;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -59,7 +59,7 @@ class OffsetCommitHandlerTest {
     private final EventLoopGroup threads =
             new MultiThreadIoEventLoopGroup(1, NioIoHandler.newFactory());
     private Server broker;
-    private Brokers brokers;
+    private GatewayBrokerChannels brokers;
 
     private static final class RefusingGroups extends GroupServiceGrpc.GroupServiceImplBase {
         @Override
@@ -79,7 +79,7 @@ class OffsetCommitHandlerTest {
                         .build()
                         .start();
         brokers =
-                new Brokers(
+                new GatewayBrokerChannels(
                         List.of(
                                 new HostPort(
                                         InetAddress.getLoopbackAddress().getHostAddress(),
@@ -100,7 +100,7 @@ class OffsetCommitHandlerTest {
     @ValueSource(booleans = {true, false})
     void clientKeepsItsCoordinatorAndSignsInAgainIfTheTokenIsItsOwn(boolean requiresSasl)
             throws Exception {
-        Conversation.Response response =
+        KafkaRequestProcessor.Response response =
                 session(requiresSasl).parse(commit()).start().get(30, TimeUnit.SECONDS);
 
         ByteBuf frame = response.encode(false).orElseThrow().skipBytes(Integer.BYTES);
@@ -110,9 +110,9 @@ class OffsetCommitHandlerTest {
         assertThat(response.isLast()).isEqualTo(requiresSasl);
     }
 
-    private Session session(boolean requiresSasl) {
-        Services services =
-                new Services(
+    private KafkaSession session(boolean requiresSasl) {
+        GatewayServices services =
+                new GatewayServices(
                         SupportedKafkaApis.ALL,
                         Optional.of(brokers),
                         client -> brokers.recordsOn(client.eventLoop()),
@@ -120,18 +120,19 @@ class OffsetCommitHandlerTest {
                         Optional.empty(),
                         new SignedInUsers(),
                         null,
-                        new Coordinator("gateway", 1 << 20, GroupReports::report, threads.next()),
+                        new KafkaGroupCoordinator(
+                                "gateway", 1 << 20, KafkaGroupTranslator::report, threads.next()),
                         null,
                         null,
                         null,
                         new RequestMetrics(new SimpleMeterRegistry(), SupportedKafkaApis.ALL),
-                        new Memory(256 << 20),
+                        new GatewayMemoryPlan(256 << 20),
                         false);
-        Entrance entrance =
-                new Entrance(
+        KafkaListenerSecurity entrance =
+                new KafkaListenerSecurity(
                         Set.of(requiresSasl ? Protocol.SASL_PLAINTEXT : Protocol.PLAINTEXT),
                         Optional.empty());
-        Session session = new Session(services, entrance, null, new EmbeddedChannel());
+        KafkaSession session = new KafkaSession(services, entrance, null, new EmbeddedChannel());
         session.authenticate(session.caller(), Long.MAX_VALUE, Optional.empty());
         return session;
     }

@@ -10,14 +10,14 @@ import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.taffrail.api.RecordBatchTranslator;
 import io.taffrail.api.v1.FetchResponse;
-import io.taffrail.kafka.memory.Memory;
+import io.taffrail.kafka.memory.GatewayMemoryPlan;
 import io.taffrail.kafka.protocol.SupportedKafkaApis;
-import io.taffrail.kafka.protocol.convert.IncomingRecords;
-import io.taffrail.kafka.protocol.convert.OutgoingRecords;
+import io.taffrail.kafka.protocol.convert.FetchedBatchConverter;
+import io.taffrail.kafka.protocol.convert.ProducedBatchConverter;
 import io.taffrail.kafka.server.BadClientException;
-import io.taffrail.kafka.server.Entrance;
 import io.taffrail.kafka.server.FailedSignIns;
 import io.taffrail.kafka.server.FrameFuzzer;
+import io.taffrail.kafka.server.KafkaListenerSecurity;
 import io.taffrail.model.Clock;
 import io.taffrail.model.LogError;
 import io.taffrail.model.RefusedException;
@@ -70,9 +70,9 @@ class GatewayFuzzTest {
         DAMAGED_BATCHES
     }
 
-    private final Memory memory = new Memory(HEAP_BYTES);
+    private final GatewayMemoryPlan memory = new GatewayMemoryPlan(HEAP_BYTES);
 
-    private final Session session = newSession(/* requiresSasl= */ false);
+    private final KafkaSession session = newSession(/* requiresSasl= */ false);
     private final byte[] largeFrame = new byte[LARGE_REQUEST_BYTES];
 
     @ParameterizedTest
@@ -110,7 +110,8 @@ class GatewayFuzzTest {
         MemoryRecords batch = KafkaInputs.withPayload(valid, blocks.array());
 
         assertCheap(() ->
-                assertThat(IncomingRecords.convert(batch, MAX_BATCH_BYTES).recordCount()).isOne());
+                assertThat(ProducedBatchConverter.convert(batch, MAX_BATCH_BYTES).recordCount())
+                        .isOne());
     }
 
     @Test
@@ -133,7 +134,7 @@ class GatewayFuzzTest {
 
     @Test
     void gatewayParsesABodyOnlyAfterAuthentication() {
-        Session secured = newSession(/* requiresSasl= */ true);
+        KafkaSession secured = newSession(/* requiresSasl= */ true);
         ByteBuffer frame = produceRequest(0, topic -> "");
         var early = secured.parse(frame);
 
@@ -146,9 +147,9 @@ class GatewayFuzzTest {
     }
 
     /** Returns a session without brokers and groups, which only the handlers need. */
-    private Session newSession(boolean requiresSasl) {
-        return new Session(
-                new Services(
+    private KafkaSession newSession(boolean requiresSasl) {
+        return new KafkaSession(
+                new GatewayServices(
                         SupportedKafkaApis.ALL,
                         Optional.empty(),
                         client -> null,
@@ -163,7 +164,7 @@ class GatewayFuzzTest {
                         new RequestMetrics(new SimpleMeterRegistry(), SupportedKafkaApis.ALL),
                         memory,
                         false),
-                new Entrance(
+                new KafkaListenerSecurity(
                         Set.of(requiresSasl ? Protocol.SASL_PLAINTEXT : Protocol.PLAINTEXT),
                         Optional.empty()),
                 null,
@@ -240,7 +241,7 @@ class GatewayFuzzTest {
         SimpleRecord[] records = KafkaInputs.records(random);
         MemoryRecords sent = MemoryRecords.withRecords(KafkaInputs.codec(random), records);
         try {
-            assertThat(consume(IncomingRecords.convert(sent, MAX_BATCH_BYTES)))
+            assertThat(consume(ProducedBatchConverter.convert(sent, MAX_BATCH_BYTES)))
                     .containsExactly(records);
         } catch (RefusedException e) {
             throw new AssertionError("the gateway refused a valid batch", e);
@@ -250,7 +251,8 @@ class GatewayFuzzTest {
     private static void tryDamagedBatch(Random random) {
         try {
             ProducedBatch batch =
-                    IncomingRecords.convert(KafkaInputs.damagedBatch(random), MAX_BATCH_BYTES);
+                    ProducedBatchConverter.convert(
+                            KafkaInputs.damagedBatch(random), MAX_BATCH_BYTES);
             assertThat(consume(batch)).hasSize(batch.recordCount());
         } catch (RefusedException e) {
             assertThat(e.failure().error()).isIn(LogError.INVALID_BATCH, LogError.BATCH_TOO_LARGE);
@@ -264,7 +266,7 @@ class GatewayFuzzTest {
         try {
             MemoryRecords fetched =
                     MemoryRecords.readableRecords(
-                            new OutgoingRecords(new Memory(32L * MAX_BATCH_BYTES))
+                            new FetchedBatchConverter(new GatewayMemoryPlan(32L * MAX_BATCH_BYTES))
                                     .convert(response, 0, false)
                                     .orElseThrow()
                                     .bytes());

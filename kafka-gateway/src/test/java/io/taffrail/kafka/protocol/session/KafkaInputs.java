@@ -43,7 +43,8 @@ final class KafkaInputs {
 
     /** Returns header and body of a valid request, of any advertised kind and version. */
     static byte[] request(Random random) {
-        Api<?> api = SupportedKafkaApis.ALL.get(random.nextInt(SupportedKafkaApis.ALL.size()));
+        SupportedKafkaApi<?> api =
+                SupportedKafkaApis.ALL.get(random.nextInt(SupportedKafkaApis.ALL.size()));
         short version = (short) random.nextInt(api.key().oldestVersion(), api.lastVersion() + 1);
         Struct header =
                 struct(RequestHeaderData.SCHEMAS[api.key().requestHeaderVersion(version)], random)

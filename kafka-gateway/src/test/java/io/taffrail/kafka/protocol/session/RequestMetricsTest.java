@@ -55,7 +55,7 @@ class RequestMetricsTest {
     @Test
     void countsTheErrorsThatAClientSeesInEachResponse() {
         Random random = new Random(1);
-        for (Api<?> api : SupportedKafkaApis.ALL) {
+        for (SupportedKafkaApi<?> api : SupportedKafkaApis.ALL) {
             for (short version = api.key().oldestVersion(); api.supports(version); version++) {
                 for (int i = 0; i < 5; i++) {
                     assertCountsAsAClient(

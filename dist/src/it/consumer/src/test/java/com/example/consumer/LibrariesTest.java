@@ -31,7 +31,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Uses the Java client and the log store with no more than their Maven dependencies. */
-class LibrariesTest {
+class LibraryVersionCheckTest {
     @Test
     void logStoreAppendsRecords(@TempDir Path folder) throws Exception {
         NioFileSystem files = new NioFileSystem();

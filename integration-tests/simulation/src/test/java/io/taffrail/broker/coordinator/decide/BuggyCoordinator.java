@@ -2,21 +2,21 @@
 package io.taffrail.broker.coordinator.decide;
 
 import io.taffrail.broker.coordinator.decide.GroupChecks.Batch;
-import io.taffrail.broker.coordinator.state.Claim;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorMemoryBudget;
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
+import io.taffrail.broker.coordinator.state.CoordinatorResult;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Decision;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.DecisionTime;
+import io.taffrail.broker.coordinator.state.GroupMemberSession;
+import io.taffrail.broker.coordinator.state.GroupMemberSession.Presence;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
 import io.taffrail.broker.coordinator.state.GroupRecord;
+import io.taffrail.broker.coordinator.state.GroupRoster;
 import io.taffrail.broker.coordinator.state.GroupTable;
 import io.taffrail.broker.coordinator.state.GroupTimeouts;
-import io.taffrail.broker.coordinator.state.Member;
-import io.taffrail.broker.coordinator.state.Member.Presence;
-import io.taffrail.broker.coordinator.state.Message;
-import io.taffrail.broker.coordinator.state.Moment;
-import io.taffrail.broker.coordinator.state.Progress;
-import io.taffrail.broker.coordinator.state.Reply;
-import io.taffrail.broker.coordinator.state.Room;
-import io.taffrail.broker.coordinator.state.Roster;
+import io.taffrail.broker.coordinator.state.MemberMessage;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -47,31 +47,36 @@ final class BuggyCoordinator {
                 : state;
     }
 
-    Decision decide(
-            CoordinatorState state, Event event, Moment now, GroupTimeouts timeouts, Room room) {
-        if (event instanceof Event.Opened opened) {
+    CoordinatorResult decide(
+            CoordinatorState state,
+            CoordinatorEvent event,
+            DecisionTime now,
+            GroupTimeouts timeouts,
+            CoordinatorMemoryBudget room) {
+        if (event instanceof CoordinatorEvent.Opened opened) {
             memberIds.put(opened.stream(), opened.memberId());
         }
-        if (bug == GroupBug.RESET_KEEPS_GRANT && event instanceof Event.Reset reset) {
+        if (bug == GroupBug.RESET_KEEPS_GRANT && event instanceof CoordinatorEvent.Reset reset) {
             return resetQuietly(state, reset);
         }
-        if (bug == GroupBug.COMMITS_MOVE_BACK && event instanceof Event.Commit commit) {
-            Optional<Decision> moved = moveBack(state, commit);
+        if (bug == GroupBug.COMMITS_MOVE_BACK && event instanceof CoordinatorEvent.Commit commit) {
+            Optional<CoordinatorResult> moved = moveBack(state, commit);
             if (moved.isPresent()) {
                 return moved.get();
             }
         }
-        Event seen = misunderstood(state, event);
-        Decision decision =
-                Coordinator.decide(misled(state, event), List.of(seen), now, timeouts, room);
+        CoordinatorEvent seen = misunderstood(state, event);
+        CoordinatorResult decision =
+                CoordinatorDecisions.decide(
+                        misled(state, event), List.of(seen), now, timeouts, room);
         if (bug == GroupBug.REASSIGNED_BEFORE_RELEASED) {
             return withReleases(decision, now, timeouts, room);
         }
         if (!seen.equals(event) && bug == GroupBug.NEW_PROCESS_KEEPS_GRANTS) {
-            Event.Opened opened = (Event.Opened) seen;
-            List<Message> messages = new ArrayList<>(decision.messages());
+            CoordinatorEvent.Opened opened = (CoordinatorEvent.Opened) seen;
+            List<MemberMessage> messages = new ArrayList<>(decision.messages());
             messages.add(
-                    new Message.Changed(
+                    new MemberMessage.Changed(
                             opened.stream(),
                             Optional.empty(),
                             List.of(),
@@ -82,8 +87,9 @@ final class BuggyCoordinator {
         return decision;
     }
 
-    private static Decision with(Decision decision, List<Message> messages) {
-        return new Decision(
+    private static CoordinatorResult with(
+            CoordinatorResult decision, List<MemberMessage> messages) {
+        return new CoordinatorResult(
                 decision.next(),
                 decision.records(),
                 messages,
@@ -93,14 +99,15 @@ final class BuggyCoordinator {
     }
 
     /** Returns the state that the coordinator sees. */
-    private CoordinatorState misled(CoordinatorState state, Event event) {
-        if (bug == GroupBug.NAME_IS_PROOF && event instanceof Event.Opened opened) {
-            Roster roster = state.roster(opened.groupId());
-            Optional<Member> missing =
+    private CoordinatorState misled(CoordinatorState state, CoordinatorEvent event) {
+        if (bug == GroupBug.NAME_IS_PROOF && event instanceof CoordinatorEvent.Opened opened) {
+            GroupRoster roster = state.roster(opened.groupId());
+            Optional<GroupMemberSession> missing =
                     roster.member(opened.memberId())
                             .filter(member -> member.presence() == Presence.MISSING);
             if (missing.isPresent()) {
-                Member gone = missing.get().away(Presence.DISCONNECTED, missing.get().deadlineMs());
+                GroupMemberSession gone =
+                        missing.get().away(Presence.DISCONNECTED, missing.get().deadlineMs());
                 return new CoordinatorState(
                         state.table(),
                         state.rosters().plus(opened.groupId(), roster.with(gone)),
@@ -116,27 +123,28 @@ final class BuggyCoordinator {
     }
 
     /** Returns the event that the coordinator sees. */
-    private Event misunderstood(CoordinatorState state, Event event) {
-        if (event instanceof Event.Commit commit && bug == GroupBug.COMMITS_NOT_FENCED) {
-            return new Event.Commit(
+    private CoordinatorEvent misunderstood(CoordinatorState state, CoordinatorEvent event) {
+        if (event instanceof CoordinatorEvent.Commit commit && bug == GroupBug.COMMITS_NOT_FENCED) {
+            return new CoordinatorEvent.Commit(
                     commit.groupId(),
                     withPresentGrants(state, commit.groupId(), commit.positions()),
                     commit.principal());
         }
-        if (event instanceof Event.Heard heard
+        if (event instanceof CoordinatorEvent.Heard heard
                 && bug == GroupBug.RELEASE_WITHOUT_GRANT
                 && state.seats().containsKey(heard.stream())) {
             String groupId = state.seats().get(heard.stream()).groupId();
-            return new Event.Heard(
+            return new CoordinatorEvent.Heard(
                     heard.stream(),
                     withPresentGrants(state, groupId, heard.released()),
                     heard.leaves());
         }
-        if (event instanceof Event.Ended ended && bug == GroupBug.REPLACED_STREAM_COUNTS) {
-            return new Event.Ended(newestStream(state, ended.stream()), ended.mayRun());
+        if (event instanceof CoordinatorEvent.Ended ended
+                && bug == GroupBug.REPLACED_STREAM_COUNTS) {
+            return new CoordinatorEvent.Ended(newestStream(state, ended.stream()), ended.mayRun());
         }
-        if (event instanceof Event.Opened opened && isTakenForAnother(state, opened)) {
-            return new Event.Opened(
+        if (event instanceof CoordinatorEvent.Opened opened && isTakenForAnother(state, opened)) {
+            return new CoordinatorEvent.Opened(
                     opened.stream(),
                     opened.groupId(),
                     opened.memberId(),
@@ -146,17 +154,18 @@ final class BuggyCoordinator {
         return event;
     }
 
-    private static List<Progress> withPresentGrants(
-            CoordinatorState state, String groupId, List<Progress> old) {
-        List<Progress> changed = new ArrayList<>();
-        for (Progress each : old) {
+    private static List<GroupPartitionPosition> withPresentGrants(
+            CoordinatorState state, String groupId, List<GroupPartitionPosition> old) {
+        List<GroupPartitionPosition> changed = new ArrayList<>();
+        for (GroupPartitionPosition each : old) {
             long grant =
                     state.table()
                             .claim(groupId, each.partition())
                             .filter(claim -> each.grant() != 0)
-                            .map(Claim::grant)
+                            .map(GroupPartitionEntry::grant)
                             .orElse(each.grant());
-            changed.add(new Progress("", each.partition(), grant, each.position(), ""));
+            changed.add(
+                    new GroupPartitionPosition("", each.partition(), grant, each.position(), ""));
         }
         return changed;
     }
@@ -170,8 +179,9 @@ final class BuggyCoordinator {
         return stream;
     }
 
-    private boolean isTakenForAnother(CoordinatorState state, Event.Opened opened) {
-        Optional<Member> before = state.roster(opened.groupId()).member(opened.memberId());
+    private boolean isTakenForAnother(CoordinatorState state, CoordinatorEvent.Opened opened) {
+        Optional<GroupMemberSession> before =
+                state.roster(opened.groupId()).member(opened.memberId());
         return bug == GroupBug.LISTS_NOT_COMPARED
                 || (bug == GroupBug.NEW_PROCESS_KEEPS_GRANTS
                         && opened.owned().isEmpty()
@@ -179,12 +189,13 @@ final class BuggyCoordinator {
                                 .isPresent());
     }
 
-    private static List<Progress> ownedBy(CoordinatorState state, Event.Opened opened) {
-        List<Progress> owned = new ArrayList<>();
+    private static List<GroupPartitionPosition> ownedBy(
+            CoordinatorState state, CoordinatorEvent.Opened opened) {
+        List<GroupPartitionPosition> owned = new ArrayList<>();
         for (var claim : state.table().claims(opened.groupId()).entrySet()) {
             if (claim.getValue().isOwnedBy(opened.memberId())) {
                 owned.add(
-                        new Progress(
+                        new GroupPartitionPosition(
                                 state.metadata()
                                         .topic(claim.getKey().topicId())
                                         .map(topic -> topic.topic().name())
@@ -198,7 +209,8 @@ final class BuggyCoordinator {
         return owned;
     }
 
-    private static Decision resetQuietly(CoordinatorState state, Event.Reset reset) {
+    private static CoordinatorResult resetQuietly(
+            CoordinatorState state, CoordinatorEvent.Reset reset) {
         List<GroupRecord> records = new ArrayList<>();
         for (var target : reset.positions().entrySet()) {
             state.table()
@@ -209,11 +221,12 @@ final class BuggyCoordinator {
                                     new GroupRecord.OfPartition(
                                             reset.groupId(), target.getKey(), Optional.of(claim))));
         }
-        return writing(state, records, new Reply.Reset(Map.of()));
+        return writing(state, records, new CoordinatorReply.Reset(Map.of()));
     }
 
-    private static Optional<Decision> moveBack(CoordinatorState state, Event.Commit commit) {
-        Progress progress = commit.positions().get(0);
+    private static Optional<CoordinatorResult> moveBack(
+            CoordinatorState state, CoordinatorEvent.Commit commit) {
+        GroupPartitionPosition progress = commit.positions().get(0);
         return state.table()
                 .claim(commit.groupId(), progress.partition())
                 .filter(claim -> claim.grant() == progress.grant())
@@ -227,11 +240,11 @@ final class BuggyCoordinator {
                                                 commit.groupId(),
                                                 progress.partition(),
                                                 Optional.of(claim))),
-                                new Reply.Committed(List.of(Optional.empty()))));
+                                new CoordinatorReply.Committed(List.of(Optional.empty()))));
     }
 
-    private static Decision writing(
-            CoordinatorState state, List<GroupRecord> records, Reply reply) {
+    private static CoordinatorResult writing(
+            CoordinatorState state, List<GroupRecord> records, CoordinatorReply reply) {
         GroupTable table = state.table();
         for (GroupRecord record : records) {
             table = table.apply(record);
@@ -246,27 +259,33 @@ final class BuggyCoordinator {
                         state.metadata(),
                         state.lastGrant(),
                         state.cleanUpMs());
-        return new Decision(next, records, List.of(), List.of(reply), List.of(), List.of());
+        return new CoordinatorResult(
+                next, records, List.of(), List.of(reply), List.of(), List.of());
     }
 
     /** Adds the decisions about releases of all partitions that are being revoked. */
-    private static Decision withReleases(
-            Decision decision, Moment now, GroupTimeouts timeouts, Room room) {
-        List<Event> releases = new ArrayList<>();
-        for (Message message : decision.messages()) {
-            if (message instanceof Message.Changed changes && !changes.revoked().isEmpty()) {
-                releases.add(new Event.Heard(changes.stream(), changes.revoked(), false));
+    private static CoordinatorResult withReleases(
+            CoordinatorResult decision,
+            DecisionTime now,
+            GroupTimeouts timeouts,
+            CoordinatorMemoryBudget room) {
+        List<CoordinatorEvent> releases = new ArrayList<>();
+        for (MemberMessage message : decision.messages()) {
+            if (message instanceof MemberMessage.Changed changes && !changes.revoked().isEmpty()) {
+                releases.add(
+                        new CoordinatorEvent.Heard(changes.stream(), changes.revoked(), false));
             }
         }
         if (releases.isEmpty()) {
             return decision;
         }
-        Decision more = Coordinator.decide(decision.next(), releases, now, timeouts, room);
+        CoordinatorResult more =
+                CoordinatorDecisions.decide(decision.next(), releases, now, timeouts, room);
         List<GroupRecord> records = new ArrayList<>(decision.records());
         records.addAll(more.records());
-        List<Message> messages = new ArrayList<>(decision.messages());
+        List<MemberMessage> messages = new ArrayList<>(decision.messages());
         messages.addAll(more.messages());
-        return new Decision(
+        return new CoordinatorResult(
                 more.next(),
                 records,
                 messages,
@@ -281,7 +300,8 @@ final class BuggyCoordinator {
                 && record instanceof GroupRecord.OfPartition claim
                 && claim.value().isPresent()) {
             Optional<String> before =
-                    table.claim(claim.groupId(), claim.partition()).flatMap(Claim::owner);
+                    table.claim(claim.groupId(), claim.partition())
+                            .flatMap(GroupPartitionEntry::owner);
             Optional<String> after = claim.value().get().owner();
             if (before.isPresent() && after.isPresent() && !before.equals(after)) {
                 return table;

@@ -2,15 +2,15 @@
 package io.taffrail.broker.coordinator.decide;
 
 import io.taffrail.broker.coordinator.decide.GroupChecks.Batch;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorMemoryBudget;
+import io.taffrail.broker.coordinator.state.CoordinatorResult;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Decision;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.DecisionTime;
 import io.taffrail.broker.coordinator.state.GroupRecord;
 import io.taffrail.broker.coordinator.state.GroupTable;
 import io.taffrail.broker.coordinator.state.GroupTimeouts;
-import io.taffrail.broker.coordinator.state.Message;
-import io.taffrail.broker.coordinator.state.Moment;
-import io.taffrail.broker.coordinator.state.Room;
+import io.taffrail.broker.coordinator.state.MemberMessage;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -30,7 +30,7 @@ public final class BuggyRules implements CoordinatorRules {
     private final IdentityHashMap<CoordinatorState, List<GroupRecord>> withheld =
             new IdentityHashMap<>();
 
-    private final List<Event> ends = new ArrayList<>();
+    private final List<CoordinatorEvent> ends = new ArrayList<>();
     private Optional<MetadataImage> oldest = Optional.empty();
     private boolean beginning;
 
@@ -50,7 +50,7 @@ public final class BuggyRules implements CoordinatorRules {
             GroupTable table,
             int leaderEpoch,
             MetadataImage metadata,
-            Moment now,
+            DecisionTime now,
             GroupTimeouts timeouts) {
         oldest = oldest.or(() -> Optional.of(metadata));
         beginning |= !table.groupIds().isEmpty();
@@ -85,54 +85,56 @@ public final class BuggyRules implements CoordinatorRules {
     }
 
     @Override
-    public Decision decide(
+    public CoordinatorResult decide(
             CoordinatorState state,
-            List<Event> events,
-            Moment now,
+            List<CoordinatorEvent> events,
+            DecisionTime now,
             GroupTimeouts timeouts,
-            Room room) {
-        List<Decision> steps = new ArrayList<>();
+            CoordinatorMemoryBudget room) {
+        List<CoordinatorResult> steps = new ArrayList<>();
         CoordinatorState next = state;
         if (beginning && !state.table().groupIds().isEmpty()) {
             beginning = false;
             next = buggy.begun(state);
         }
-        for (Event event : withEnds(events)) {
-            Decision step = buggy.decide(next, misdated(event), now, timeouts, room);
+        for (CoordinatorEvent event : withEnds(events)) {
+            CoordinatorResult step = buggy.decide(next, misdated(event), now, timeouts, room);
             steps.add(step);
             step.messages().stream()
-                    .filter(Message.End.class::isInstance)
-                    .forEach(end -> ends.add(new Event.Ended(end.stream(), false)));
+                    .filter(MemberMessage.End.class::isInstance)
+                    .forEach(end -> ends.add(new CoordinatorEvent.Ended(end.stream(), false)));
             next = step.next();
         }
-        return new Decision(
+        return new CoordinatorResult(
                 next,
-                written(state, next, all(steps, Decision::records)),
-                all(steps, Decision::messages),
-                all(steps, Decision::replies),
-                all(steps, Decision::heartbeats),
-                all(steps, Decision::queries));
+                written(state, next, all(steps, CoordinatorResult::records)),
+                all(steps, CoordinatorResult::messages),
+                all(steps, CoordinatorResult::replies),
+                all(steps, CoordinatorResult::heartbeats),
+                all(steps, CoordinatorResult::queries));
     }
 
-    private static <T> List<T> all(List<Decision> steps, Function<Decision, List<T>> part) {
+    private static <T> List<T> all(
+            List<CoordinatorResult> steps, Function<CoordinatorResult, List<T>> part) {
         return steps.stream().flatMap(step -> part.apply(step).stream()).toList();
     }
 
     /** Adds the ends of streams that the coordinator has ended, which a broker does not report. */
-    private List<Event> withEnds(List<Event> events) {
-        List<Event> all = new ArrayList<>(events);
-        if (bug == GroupBug.REPLACED_STREAM_COUNTS && events.get(0) instanceof Event.Heard) {
+    private List<CoordinatorEvent> withEnds(List<CoordinatorEvent> events) {
+        List<CoordinatorEvent> all = new ArrayList<>(events);
+        if (bug == GroupBug.REPLACED_STREAM_COUNTS
+                && events.get(0) instanceof CoordinatorEvent.Heard) {
             all.addAll(ends);
             ends.clear();
         }
         return all;
     }
 
-    private Event misdated(Event event) {
+    private CoordinatorEvent misdated(CoordinatorEvent event) {
         return bug == GroupBug.OLD_METADATA_DELETES_POSITIONS
-                        && event instanceof Event.MetadataChanged changed
+                        && event instanceof CoordinatorEvent.MetadataChanged changed
                         && changed.confirmed()
-                ? new Event.MetadataChanged(oldest.orElseThrow(), true)
+                ? new CoordinatorEvent.MetadataChanged(oldest.orElseThrow(), true)
                 : event;
     }
 

@@ -3,15 +3,15 @@ package io.taffrail.broker.coordinator.decide;
 
 import static io.taffrail.model.Invariants.check;
 
-import io.taffrail.broker.coordinator.state.Claim;
-import io.taffrail.broker.coordinator.state.Decision;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
+import io.taffrail.broker.coordinator.state.CoordinatorResult;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
 import io.taffrail.broker.coordinator.state.GroupRecord;
 import io.taffrail.broker.coordinator.state.GroupTable;
-import io.taffrail.broker.coordinator.state.Message;
+import io.taffrail.broker.coordinator.state.MemberMessage;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Progress;
-import io.taffrail.broker.coordinator.state.Reply;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -37,22 +37,22 @@ public final class GroupChecks {
             List<GroupRecord> records,
             Set<PartitionId> reset,
             Set<PartitionId> skipped,
-            List<Progress> assigned) {
-        public static Batch of(List<Event> events, Decision decision) {
+            List<GroupPartitionPosition> assigned) {
+        public static Batch of(List<CoordinatorEvent> events, CoordinatorResult decision) {
             Set<PartitionId> reset = new HashSet<>();
             Set<PartitionId> skipped = new HashSet<>();
             for (int i = 0; i < events.size(); i++) {
-                if (decision.replies().get(i) instanceof Reply.Reset) {
-                    reset.addAll(((Event.Reset) events.get(i)).positions().keySet());
-                } else if (events.get(i) instanceof Event.Commit commit
+                if (decision.replies().get(i) instanceof CoordinatorReply.Reset) {
+                    reset.addAll(((CoordinatorEvent.Reset) events.get(i)).positions().keySet());
+                } else if (events.get(i) instanceof CoordinatorEvent.Commit commit
                         && commit.positions().get(0).grant() == 0
                         && isStored(decision.replies().get(i))) {
                     skipped.add(commit.positions().get(0).partition());
                 }
             }
-            List<Progress> assigned = new ArrayList<>();
-            for (Message message : decision.messages()) {
-                if (message instanceof Message.Changed changed) {
+            List<GroupPartitionPosition> assigned = new ArrayList<>();
+            for (MemberMessage message : decision.messages()) {
+                if (message instanceof MemberMessage.Changed changed) {
                     assigned.addAll(changed.assigned());
                 }
             }
@@ -60,8 +60,9 @@ public final class GroupChecks {
         }
     }
 
-    static boolean isStored(Reply reply) {
-        return reply instanceof Reply.Committed committed && committed.results().get(0).isEmpty();
+    static boolean isStored(CoordinatorReply reply) {
+        return reply instanceof CoordinatorReply.Committed committed
+                && committed.results().get(0).isEmpty();
     }
 
     /** Position from which on every record must be processed, under this grant or a later one. */
@@ -73,7 +74,7 @@ public final class GroupChecks {
     private final Predicate<PartitionId> exists;
     private final Map<Use, String> owners = new HashMap<>();
     private final Set<Use> replacedAtOnce = new HashSet<>();
-    private final Map<PartitionId, Claim> last = new HashMap<>();
+    private final Map<PartitionId, GroupPartitionEntry> last = new HashMap<>();
     private final Map<PartitionId, Base> bases = new HashMap<>();
     private final Map<PartitionId, Map<Long, Long>> processed = new HashMap<>();
     private GroupTable committed = GroupTable.EMPTY;
@@ -86,7 +87,7 @@ public final class GroupChecks {
     }
 
     /** Called when a member starts at a position that it was assigned. */
-    public void assigned(Progress progress) {
+    public void assigned(GroupPartitionPosition progress) {
         Use use = new Use(progress.partition(), progress.grant());
         check(
                 owners.containsKey(use) || replacedAtOnce.contains(use),
@@ -118,8 +119,9 @@ public final class GroupChecks {
     }
 
     /** Notes the grants that a later event of the same decision has replaced or deleted (G6). */
-    private void noteReplaced(GroupRecord.OfPartition record, List<Progress> assigned) {
-        for (Progress sent : assigned) {
+    private void noteReplaced(
+            GroupRecord.OfPartition record, List<GroupPartitionPosition> assigned) {
+        for (GroupPartitionPosition sent : assigned) {
             if (sent.partition().equals(record.partition())
                     && record.value().filter(claim -> claim.grant() <= sent.grant()).isEmpty()) {
                 replacedAtOnce.add(new Use(sent.partition(), sent.grant()));
@@ -127,15 +129,16 @@ public final class GroupChecks {
         }
     }
 
-    private void committed(PartitionId partition, Optional<Claim> value, Batch batch) {
+    private void committed(
+            PartitionId partition, Optional<GroupPartitionEntry> value, Batch batch) {
         if (value.isEmpty()) {
             check(!exists.test(partition), "the position of %s was deleted", partition);
             last.remove(partition);
             return;
         }
-        Claim claim = value.get();
+        GroupPartitionEntry claim = value.get();
         claim.owner().ifPresent(owner -> checkOwner(new Use(partition, claim.grant()), owner));
-        Claim before = last.put(partition, claim);
+        GroupPartitionEntry before = last.put(partition, claim);
         if (before != null) {
             check(before.grant() <= claim.grant(), "grants of %s go back", partition);
         }
@@ -187,7 +190,7 @@ public final class GroupChecks {
     }
 
     /** Checks a commit that is acknowledged now, right after its records were committed. */
-    public void acknowledged(String groupId, Progress progress) {
+    public void acknowledged(String groupId, GroupPartitionPosition progress) {
         check(
                 !exists.test(progress.partition())
                         || committed

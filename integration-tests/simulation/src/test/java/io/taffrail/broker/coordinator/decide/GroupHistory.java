@@ -5,24 +5,24 @@ import static io.taffrail.model.Invariants.check;
 
 import io.taffrail.broker.coordinator.decide.GroupChecks.Batch;
 import io.taffrail.broker.coordinator.decide.GroupProcess.Hold;
-import io.taffrail.broker.coordinator.state.Claim;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorMemoryBudget;
+import io.taffrail.broker.coordinator.state.CoordinatorResult;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
-import io.taffrail.broker.coordinator.state.Decision;
-import io.taffrail.broker.coordinator.state.Event;
+import io.taffrail.broker.coordinator.state.DecisionTime;
 import io.taffrail.broker.coordinator.state.GroupLimits;
+import io.taffrail.broker.coordinator.state.GroupMemberSession;
+import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
 import io.taffrail.broker.coordinator.state.GroupRecord;
 import io.taffrail.broker.coordinator.state.GroupStart;
 import io.taffrail.broker.coordinator.state.GroupStart.Kind;
 import io.taffrail.broker.coordinator.state.GroupTable;
 import io.taffrail.broker.coordinator.state.GroupTimeouts;
-import io.taffrail.broker.coordinator.state.Member;
-import io.taffrail.broker.coordinator.state.Message;
-import io.taffrail.broker.coordinator.state.Moment;
+import io.taffrail.broker.coordinator.state.MemberJoinOptions;
+import io.taffrail.broker.coordinator.state.MemberMessage;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Progress;
-import io.taffrail.broker.coordinator.state.Room;
 import io.taffrail.broker.coordinator.state.StartQuery;
-import io.taffrail.broker.coordinator.state.Terms;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicId;
@@ -56,7 +56,8 @@ final class GroupHistory {
     private static final String GROUP = "billing";
     private static final GroupTimeouts TIMEOUTS =
             new GroupTimeouts(3_000, 200, 500, Long.MAX_VALUE);
-    private static final Room ROOM = new Room(new GroupLimits(Long.MAX_VALUE), 0, 0, 0);
+    private static final CoordinatorMemoryBudget ROOM =
+            new CoordinatorMemoryBudget(new GroupLimits(Long.MAX_VALUE), 0, 0, 0);
     private static final int STEP_MS = 100;
     private static final int STEPS_WITH_FAULTS = 500;
     private static final int STEPS_TO_SETTLE = 150;
@@ -64,9 +65,9 @@ final class GroupHistory {
     /** A coordinator that was replaced serves its members for this long at most. */
     private static final int REPLACED_MS = 900;
 
-    private record Outgoing(int needs, Message message) {}
+    private record Outgoing(int needs, MemberMessage message) {}
 
-    private record Acknowledgement(int needs, Progress progress) {}
+    private record Acknowledgement(int needs, GroupPartitionPosition progress) {}
 
     private record Query(long answerMs, StartQuery query) {}
 
@@ -87,7 +88,7 @@ final class GroupHistory {
     private final Map<PartitionId, List<Long>> topicLogs = new TreeMap<>();
     private final List<GroupProcess> processes = new ArrayList<>();
     private final Map<Long, GroupStream> streams = new LinkedHashMap<>();
-    private final List<Progress> commits = new ArrayList<>();
+    private final List<GroupPartitionPosition> commits = new ArrayList<>();
     private final Set<Long> lostGrants = new HashSet<>();
     private boolean faults = true;
     private boolean producing = true;
@@ -96,7 +97,7 @@ final class GroupHistory {
 
     // The coordinator and its log
     private final List<Batch> log = new ArrayList<>();
-    private final List<Event> inbox = new ArrayList<>();
+    private final List<CoordinatorEvent> inbox = new ArrayList<>();
     private final List<Outgoing> outbox = new ArrayList<>();
     private final List<Acknowledgement> acknowledgements = new ArrayList<>();
     private final List<Query> queries = new ArrayList<>();
@@ -222,8 +223,8 @@ final class GroupHistory {
         if (mixed && chance(50)) {
             topics.remove(chance(50) ? "orders" : "bills");
         }
-        Terms terms =
-                new Terms(
+        MemberJoinOptions terms =
+                new MemberJoinOptions(
                         topics,
                         300,
                         300 + random.nextInt(1_500),
@@ -254,10 +255,11 @@ final class GroupHistory {
                         .ifPresent(stream -> breakStream(stream, false));
             }
             if (process.stream.isEmpty() && nowMs >= process.reconnectMs) {
-                String memberId = process.memberId.orElseGet(() -> Member.GENERATED + ++lastId);
+                String memberId =
+                        process.memberId.orElseGet(() -> GroupMemberSession.GENERATED + ++lastId);
                 GroupStream stream = new GroupStream(++lastId, process, nowMs);
                 stream.toCoordinator.add(
-                        new Event.Opened(
+                        new CoordinatorEvent.Opened(
                                 stream.id, GROUP, memberId, process.terms, process.owned()));
                 streams.put(stream.id, stream);
                 process.stream = Optional.of(stream);
@@ -274,9 +276,9 @@ final class GroupHistory {
             }
         }
         while (!commits.isEmpty() && (!faults || chance(80))) {
-            Progress commit = commits.remove(random.nextInt(commits.size()));
+            GroupPartitionPosition commit = commits.remove(random.nextInt(commits.size()));
             if (coordinator.isPresent()) {
-                inbox.add(new Event.Commit(GROUP, List.of(commit), Optional.empty()));
+                inbox.add(new CoordinatorEvent.Commit(GROUP, List.of(commit), Optional.empty()));
             }
         }
     }
@@ -286,7 +288,8 @@ final class GroupHistory {
         if (hold.revoked && process.stream.isPresent()) {
             process.holds.remove(partition);
             GroupStream stream = process.stream.get();
-            stream.toCoordinator.add(new Event.Heard(stream.id, List.of(hold.progress()), false));
+            stream.toCoordinator.add(
+                    new CoordinatorEvent.Heard(stream.id, List.of(hold.progress()), false));
             return;
         }
         for (int i = 0; i < (faults ? 1 : 20); i++) {
@@ -321,7 +324,7 @@ final class GroupHistory {
                 streams.remove(stream.id);
                 if (!stream.stale && coordinator.isPresent()) {
                     inbox.addAll(stream.toCoordinator);
-                    inbox.add(new Event.Ended(stream.id, stream.brokerLost));
+                    inbox.add(new CoordinatorEvent.Ended(stream.id, stream.brokerLost));
                 }
             }
         }
@@ -335,7 +338,7 @@ final class GroupHistory {
     private static boolean isEnding(GroupStream stream) {
         return stream.toProcess.stream()
                 .flatMap(Optional::stream)
-                .anyMatch(Message.End.class::isInstance);
+                .anyMatch(MemberMessage.End.class::isInstance);
     }
 
     private void disconnected(GroupProcess process, int backOffMs) {
@@ -343,17 +346,17 @@ final class GroupHistory {
         process.reconnectMs = nowMs + random.nextInt(backOffMs);
     }
 
-    private void receive(GroupStream stream, Optional<Message> message) {
+    private void receive(GroupStream stream, Optional<MemberMessage> message) {
         GroupProcess process = stream.process;
         process.heardMs = nowMs;
         if (message.isEmpty()) {
-            stream.toCoordinator.add(new Event.Heard(stream.id, List.of(), false));
-        } else if (message.get() instanceof Message.Changed changes) {
+            stream.toCoordinator.add(new CoordinatorEvent.Heard(stream.id, List.of(), false));
+        } else if (message.get() instanceof MemberMessage.Changed changes) {
             process.mayLose &= stream.stale || changes.joined().isEmpty() || isEnding(stream);
             process.apply(changes).forEach(checks::assigned);
         } else {
             boolean refused =
-                    ((Message.End) message.get())
+                    ((MemberMessage.End) message.get())
                             .why()
                             .filter(why -> why.error() == LogError.MEMBER_EXISTS)
                             .isPresent();
@@ -395,22 +398,22 @@ final class GroupHistory {
                 inbox.add(answer(query.query()));
             }
         }
-        inbox.add(new Event.Tick());
-        List<Event> events = new ArrayList<>(inbox);
+        inbox.add(new CoordinatorEvent.Tick());
+        List<CoordinatorEvent> events = new ArrayList<>(inbox);
         inbox.clear();
         while (!events.isEmpty()) {
             int count = 1;
             while (count < events.size() && bug == GroupBug.NONE && chance(50)) {
                 count++;
             }
-            List<Event> together = events.subList(0, count);
+            List<CoordinatorEvent> together = events.subList(0, count);
             decide(List.copyOf(together));
             together.clear();
         }
     }
 
-    private Event metadataChanged() {
-        return new Event.MetadataChanged(
+    private CoordinatorEvent metadataChanged() {
+        return new CoordinatorEvent.MetadataChanged(
                 images.get(imageOfCoordinator),
                 imageOfCoordinator == images.size() - 1
                         || bug == GroupBug.OLD_METADATA_DELETES_POSITIONS);
@@ -435,28 +438,28 @@ final class GroupHistory {
                                                 : TIMEOUTS)));
     }
 
-    private Moment moment() {
-        return new Moment(nowMs, nowMs, OptionalLong.of(nowMs));
+    private DecisionTime moment() {
+        return new DecisionTime(nowMs, nowMs, OptionalLong.of(nowMs));
     }
 
-    private Event.StartsFound answer(StartQuery query) {
+    private CoordinatorEvent.StartsFound answer(StartQuery query) {
         Map<Integer, Optional<LogPosition>> found = new HashMap<>();
         for (int partition : query.partitions()) {
             found.put(partition, find(new PartitionId(query.topicId(), partition), query.start()));
         }
-        return new Event.StartsFound(query, found);
+        return new CoordinatorEvent.StartsFound(query, found);
     }
 
-    private void decide(List<Event> events) {
+    private void decide(List<CoordinatorEvent> events) {
         CoordinatorState state = coordinator.orElseThrow();
-        Decision decision =
+        CoordinatorResult decision =
                 bug == GroupBug.NONE
-                        ? Coordinator.decide(state, events, moment(), TIMEOUTS, ROOM)
+                        ? CoordinatorDecisions.decide(state, events, moment(), TIMEOUTS, ROOM)
                         : buggy.decide(state, events.get(0), moment(), TIMEOUTS, ROOM);
         if (faults && !decision.records().isEmpty() && chance(3)) { // the log refuses the records
             events.stream()
-                    .filter(event -> !(event instanceof Event.Commit))
-                    .filter(event -> !(event instanceof Event.Reset))
+                    .filter(event -> !(event instanceof CoordinatorEvent.Commit))
+                    .filter(event -> !(event instanceof CoordinatorEvent.Reset))
                     .forEach(inbox::add);
             return;
         }
@@ -467,8 +470,8 @@ final class GroupHistory {
         int needs = bug == GroupBug.SENT_BEFORE_COMMITTED ? 0 : log.size();
         decision.messages().forEach(message -> outbox.add(new Outgoing(needs, message)));
         for (int i = 0; i < events.size(); i++) {
-            if (events.get(i) instanceof Event.Commit commit
-                    && events.stream().noneMatch(Event.Reset.class::isInstance)
+            if (events.get(i) instanceof CoordinatorEvent.Commit commit
+                    && events.stream().noneMatch(CoordinatorEvent.Reset.class::isInstance)
                     && GroupChecks.isStored(decision.replies().get(i))) {
                 acknowledgements.add(new Acknowledgement(log.size(), commit.positions().get(0)));
             }
@@ -514,9 +517,9 @@ final class GroupHistory {
         outbox.removeIf(outgoing -> outgoing.needs() <= committed);
     }
 
-    private void send(GroupStream stream, Message message) {
+    private void send(GroupStream stream, MemberMessage message) {
         stream.toProcess.add(Optional.of(message));
-        if (message instanceof Message.Changed changes) {
+        if (message instanceof MemberMessage.Changed changes) {
             stream.joined = true;
             changes.lost().forEach(lost -> lostGrants.add(lost.grant()));
         } else {
@@ -570,7 +573,8 @@ final class GroupHistory {
         process.stream.ifPresent(stream -> {
             breakStream(stream, false);
             if (leaves) {
-                stream.toCoordinator.add(new Event.Heard(stream.id, process.owned(), true));
+                stream.toCoordinator.add(
+                        new CoordinatorEvent.Heard(stream.id, process.owned(), true));
             }
         });
         processes.remove(process);
@@ -617,10 +621,10 @@ final class GroupHistory {
         LogPosition position = GroupProcess.at(random.nextInt(topicLogs.get(partition).size() + 1));
         inbox.add(
                 reset
-                        ? new Event.Reset(GROUP, Map.of(partition, position), false)
-                        : new Event.Commit(
+                        ? new CoordinatorEvent.Reset(GROUP, Map.of(partition, position), false)
+                        : new CoordinatorEvent.Commit(
                                 GROUP,
-                                List.of(new Progress("", partition, 0, position, "")),
+                                List.of(new GroupPartitionPosition("", partition, 0, position, "")),
                                 Optional.empty()));
     }
 
@@ -697,7 +701,8 @@ final class GroupHistory {
 
     /** Returns the process that owns a partition and has read all of it. */
     private Optional<GroupProcess> reader(PartitionId partition) {
-        Optional<Claim> claim = coordinator.orElseThrow().table().claim(GROUP, partition);
+        Optional<GroupPartitionEntry> claim =
+                coordinator.orElseThrow().table().claim(GROUP, partition);
         return processes.stream()
                 .filter(process -> process.holds.containsKey(partition))
                 .filter(process ->

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator.decide;
 
-import io.taffrail.broker.coordinator.state.Message;
+import io.taffrail.broker.coordinator.state.GroupPartitionPosition;
+import io.taffrail.broker.coordinator.state.MemberJoinOptions;
+import io.taffrail.broker.coordinator.state.MemberMessage;
 import io.taffrail.broker.coordinator.state.PartitionId;
-import io.taffrail.broker.coordinator.state.Progress;
-import io.taffrail.broker.coordinator.state.Terms;
 import io.taffrail.model.LogPosition;
 import java.util.List;
 import java.util.Map;
@@ -16,17 +16,17 @@ import java.util.TreeMap;
 final class GroupProcess {
     /** Partition that the process owns, as far as it knows. */
     static final class Hold {
-        final Progress assigned;
+        final GroupPartitionPosition assigned;
         long next;
         boolean revoked;
 
-        Hold(Progress assigned) {
+        Hold(GroupPartitionPosition assigned) {
             this.assigned = assigned;
             next = assigned.position().offset();
         }
 
-        Progress progress() {
-            return new Progress(
+        GroupPartitionPosition progress() {
+            return new GroupPartitionPosition(
                     assigned.topic(), assigned.partition(), assigned.grant(), at(next), "");
         }
     }
@@ -34,7 +34,7 @@ final class GroupProcess {
     /** Chosen name, or empty if a broker generates the member id. */
     final String name;
 
-    final Terms terms;
+    final MemberJoinOptions terms;
     final Map<PartitionId, Hold> holds = new TreeMap<>();
 
     /** Member id, or empty until the process receives the one that a broker generated. */
@@ -53,7 +53,7 @@ final class GroupProcess {
      */
     boolean mayLose = true;
 
-    GroupProcess(String name, Terms terms, long nowMs) {
+    GroupProcess(String name, MemberJoinOptions terms, long nowMs) {
         this.name = name;
         memberId = name.isEmpty() ? Optional.empty() : Optional.of(name);
         this.terms = terms;
@@ -69,26 +69,26 @@ final class GroupProcess {
         return holds.get(partition).assigned.grant();
     }
 
-    List<Progress> owned() {
+    List<GroupPartitionPosition> owned() {
         return holds.values().stream().map(Hold::progress).toList();
     }
 
     /** Applies a change. Returns the partitions that were assigned. */
-    List<Progress> apply(Message.Changed changes) {
+    List<GroupPartitionPosition> apply(MemberMessage.Changed changes) {
         memberId = changes.joined().or(() -> memberId);
-        for (Progress lost : changes.lost()) {
+        for (GroupPartitionPosition lost : changes.lost()) {
             held(lost).ifPresent(hold -> holds.remove(lost.partition()));
         }
-        for (Progress revoked : changes.revoked()) {
+        for (GroupPartitionPosition revoked : changes.revoked()) {
             held(revoked).ifPresent(hold -> hold.revoked = true);
         }
-        for (Progress assigned : changes.assigned()) {
+        for (GroupPartitionPosition assigned : changes.assigned()) {
             holds.put(assigned.partition(), new Hold(assigned));
         }
         return changes.assigned();
     }
 
-    private Optional<Hold> held(Progress named) {
+    private Optional<Hold> held(GroupPartitionPosition named) {
         return Optional.ofNullable(holds.get(named.partition()))
                 .filter(hold -> hold.assigned.grant() == named.grant());
     }

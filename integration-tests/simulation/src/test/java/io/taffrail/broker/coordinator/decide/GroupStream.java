@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator.decide;
 
-import io.taffrail.broker.coordinator.state.Event;
-import io.taffrail.broker.coordinator.state.Message;
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.MemberMessage;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
@@ -14,10 +14,10 @@ final class GroupStream {
     final long id;
     final GroupProcess process;
     final long openedMs;
-    final Deque<Event> toCoordinator = new ArrayDeque<>();
+    final Deque<CoordinatorEvent> toCoordinator = new ArrayDeque<>();
 
     /** Messages to the process. An empty one is a heartbeat. */
-    final Deque<Optional<Message>> toProcess = new ArrayDeque<>();
+    final Deque<Optional<MemberMessage>> toProcess = new ArrayDeque<>();
 
     /** Whether the coordinator has sent its first answer. Heartbeats wait for it. */
     boolean joined;

@@ -1,0 +1,321 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.coordinator.state;
+
+import com.google.common.collect.Maps;
+import io.taffrail.model.LogPosition;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+
+/**
+ * Stored state of a partition in a group: who owns it, and where the next owner continues. One
+ * record changes both (G2). Immutable.
+ *
+ * <p>A broker holds up to a million of these, so the usual one is a single object of 56 bytes.
+ */
+public final class GroupPartitionEntry {
+    private static final LogPosition NOWHERE = new LogPosition(0, OptionalInt.empty());
+    private static final int NO_EPOCH = -1;
+    private static final int NOT_VERBATIM = -2;
+    private static final long NO_COMMIT = Long.MIN_VALUE;
+
+    /**
+     * Parts that most claims have in common.
+     *
+     * @param verbatimShift offset as it was sent, minus that of the position
+     */
+    private record Rest(
+            Optional<GroupStart> start,
+            String metadata,
+            long verbatimShift,
+            TombstoneHoldDecisions.HoldState tombstones,
+            UnknownFields unknown) {
+        private static final Map<TombstoneHoldDecisions.HoldState, Rest> USUAL =
+                Maps.toMap(
+                        List.of(TombstoneHoldDecisions.HoldState.values()),
+                        care -> new Rest(Optional.empty(), "", 0, care, UnknownFields.NONE));
+
+        Rest shared() {
+            Rest usual = USUAL.get(tombstones);
+            return equals(usual) ? usual : this;
+        }
+    }
+
+    private final String owner; // null if there is none, like the principal
+    private final String principal;
+    private final long grant;
+    private final long offset;
+    private final int epoch;
+    private final int verbatimEpoch;
+    private final long commitTimeMs;
+    private final Rest rest;
+
+    /**
+     * @param owner id of the member that owns the partition; a member that does not exist owns
+     *     nothing
+     * @param principal principal that received the grant, if it is known (G17)
+     * @param grant fencing token of the ownership, which is never reused (G1)
+     * @param position committed position; has no meaning while {@code start} is present
+     * @param start where the group starts, while that offset is not known (G7)
+     * @param metadata data of the application, stored with the position
+     * @param commitTimeMs time of the last commit that changed the position
+     * @param verbatim position as it was sent, if the last change was a verbatim commit (G16)
+     * @param tombstones whether the tombstones after the position have waited for the group (H4)
+     */
+    public GroupPartitionEntry(
+            Optional<String> owner,
+            Optional<String> principal,
+            long grant,
+            LogPosition position,
+            Optional<GroupStart> start,
+            String metadata,
+            OptionalLong commitTimeMs,
+            Optional<LogPosition> verbatim,
+            TombstoneHoldDecisions.HoldState tombstones,
+            UnknownFields unknown) {
+        this.owner = owner.orElse(null);
+        this.principal = principal.orElse(null);
+        this.grant = grant;
+        this.offset = position.offset();
+        this.epoch = position.leaderEpoch().orElse(NO_EPOCH);
+        this.verbatimEpoch =
+                verbatim.isPresent() ? verbatim.get().leaderEpoch().orElse(NO_EPOCH) : NOT_VERBATIM;
+        this.commitTimeMs = commitTimeMs.orElse(NO_COMMIT);
+        this.rest =
+                new Rest(
+                                start,
+                                metadata,
+                                verbatim.orElse(position).offset() - offset,
+                                tombstones,
+                                unknown)
+                        .shared();
+    }
+
+    public Optional<String> owner() {
+        return Optional.ofNullable(owner);
+    }
+
+    public Optional<String> principal() {
+        return Optional.ofNullable(principal);
+    }
+
+    public long grant() {
+        return grant;
+    }
+
+    public LogPosition position() {
+        return positionOf(offset, epoch);
+    }
+
+    public Optional<GroupStart> start() {
+        return rest.start;
+    }
+
+    public String metadata() {
+        return rest.metadata;
+    }
+
+    public OptionalLong commitTimeMs() {
+        return commitTimeMs == NO_COMMIT ? OptionalLong.empty() : OptionalLong.of(commitTimeMs);
+    }
+
+    public Optional<LogPosition> verbatim() {
+        return verbatimEpoch == NOT_VERBATIM
+                ? Optional.empty()
+                : Optional.of(positionOf(offset + rest.verbatimShift, verbatimEpoch));
+    }
+
+    public TombstoneHoldDecisions.HoldState tombstones() {
+        return rest.tombstones;
+    }
+
+    public UnknownFields unknown() {
+        return rest.unknown;
+    }
+
+    private static LogPosition positionOf(long offset, int epoch) {
+        return new LogPosition(
+                offset, epoch == NO_EPOCH ? OptionalInt.empty() : OptionalInt.of(epoch));
+    }
+
+    /** Returns the claim of a partition that the group has not read yet. */
+    public static GroupPartitionEntry startingAt(long grant, LogPosition position) {
+        return new GroupPartitionEntry(
+                Optional.empty(),
+                Optional.empty(),
+                grant,
+                position,
+                Optional.empty(),
+                "",
+                OptionalLong.empty(),
+                Optional.empty(),
+                TombstoneHoldDecisions.HoldState.UNCHECKED,
+                UnknownFields.NONE);
+    }
+
+    /** Returns the claim of a partition whose start offset is still to be found. */
+    public static GroupPartitionEntry seeking(long grant, GroupStart start) {
+        return new GroupPartitionEntry(
+                Optional.empty(),
+                Optional.empty(),
+                grant,
+                NOWHERE,
+                Optional.of(start),
+                "",
+                OptionalLong.empty(),
+                Optional.empty(),
+                TombstoneHoldDecisions.HoldState.UNCHECKED,
+                UnknownFields.NONE);
+    }
+
+    /** Returns the claim with the position that the partition's leader found. */
+    public GroupPartitionEntry found(LogPosition at) {
+        return new GroupPartitionEntry(
+                owner(),
+                principal(),
+                grant,
+                at,
+                Optional.empty(),
+                metadata(),
+                commitTimeMs(),
+                verbatim(),
+                tombstones(),
+                unknown());
+    }
+
+    GroupPartitionEntry ownedBy(String memberId, Optional<String> ofMember, long newGrant) {
+        return withOwner(Optional.of(memberId), ofMember, newGrant);
+    }
+
+    public GroupPartitionEntry released() {
+        return withOwner(Optional.empty(), principal(), grant);
+    }
+
+    /** Returns the claim for a restored topic, in which nobody has had a grant yet. */
+    public GroupPartitionEntry restored(long newGrant) {
+        return withOwner(Optional.empty(), Optional.empty(), newGrant);
+    }
+
+    private GroupPartitionEntry withOwner(
+            Optional<String> memberId, Optional<String> ofMember, long newGrant) {
+        return new GroupPartitionEntry(
+                memberId,
+                ofMember,
+                newGrant,
+                position(),
+                start(),
+                metadata(),
+                commitTimeMs(),
+                verbatim(),
+                tombstones(),
+                unknown());
+    }
+
+    public GroupPartitionEntry committed(LogPosition to, String data, long timeMs) {
+        return new GroupPartitionEntry(
+                owner(),
+                principal(),
+                grant,
+                to,
+                Optional.empty(),
+                data,
+                OptionalLong.of(timeMs),
+                Optional.empty(),
+                tombstones(),
+                unknown());
+    }
+
+    /** Returns the claim at another position, under a new grant (G1). */
+    public GroupPartitionEntry movedTo(LogPosition to, long newGrant) {
+        return new GroupPartitionEntry(
+                owner(),
+                principal(),
+                newGrant,
+                to,
+                Optional.empty(),
+                "",
+                commitTimeMs(),
+                Optional.empty(),
+                tombstones(),
+                unknown());
+    }
+
+    public GroupPartitionEntry withVerbatim(Optional<LogPosition> sent) {
+        return new GroupPartitionEntry(
+                owner(),
+                principal(),
+                grant,
+                position(),
+                start(),
+                metadata(),
+                commitTimeMs(),
+                sent,
+                tombstones(),
+                unknown());
+    }
+
+    GroupPartitionEntry withTombstones(TombstoneHoldDecisions.HoldState care) {
+        return new GroupPartitionEntry(
+                owner(),
+                principal(),
+                grant,
+                position(),
+                start(),
+                metadata(),
+                commitTimeMs(),
+                verbatim(),
+                care,
+                unknown());
+    }
+
+    public GroupPartitionEntry withMetadata(String data) {
+        return new GroupPartitionEntry(
+                owner(),
+                principal(),
+                grant,
+                position(),
+                start(),
+                data,
+                commitTimeMs(),
+                verbatim(),
+                tombstones(),
+                unknown());
+    }
+
+    /** Returns whether the position is known, so that the partition can be given to a member. */
+    public boolean hasPosition() {
+        return rest.start.isEmpty();
+    }
+
+    public boolean isOwnedBy(String memberId) {
+        return memberId.equals(owner);
+    }
+
+    @Override
+    public boolean equals(Object other) {
+        return other instanceof GroupPartitionEntry that
+                && grant == that.grant
+                && offset == that.offset
+                && epoch == that.epoch
+                && verbatimEpoch == that.verbatimEpoch
+                && commitTimeMs == that.commitTimeMs
+                && Objects.equals(owner, that.owner)
+                && Objects.equals(principal, that.principal)
+                && rest.equals(that.rest);
+    }
+
+    @Override
+    public int hashCode() {
+        return Objects.hash(grant, offset);
+    }
+
+    @Override
+    public String toString() {
+        return "Claim"
+                + List.of(
+                        owner(), principal(), grant, position(), commitTimeMs(), verbatim(), rest);
+    }
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.coordinator.state;
+
+import io.taffrail.model.LogPosition;
+import java.util.Optional;
+
+/**
+ * Position of a group in a partition, as members and the coordinator exchange it.
+ *
+ * @param topic name of the topic, for people
+ * @param grant grant of the owner, or 0 from a program that is not a member
+ * @param verbatim position as a verbatim commit has sent it (G16)
+ */
+public record GroupPartitionPosition(
+        String topic,
+        PartitionId partition,
+        long grant,
+        LogPosition position,
+        String metadata,
+        Optional<LogPosition> verbatim) {
+    public GroupPartitionPosition(
+            String topic,
+            PartitionId partition,
+            long grant,
+            LogPosition position,
+            String metadata) {
+        this(topic, partition, grant, position, metadata, Optional.empty());
+    }
+
+    public GroupPartitionPosition at(LogPosition other) {
+        return new GroupPartitionPosition(topic, partition, grant, other, metadata, verbatim);
+    }
+
+    /**
+     * Returns a verbatim commit of this position, for which the group moves to {@code effective}.
+     */
+    public GroupPartitionPosition keptVerbatim(LogPosition effective) {
+        return new GroupPartitionPosition(
+                topic, partition, grant, effective, metadata, Optional.of(position));
+    }
+}

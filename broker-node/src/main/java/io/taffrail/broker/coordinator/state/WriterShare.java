@@ -1,5 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.coordinator.state;
-
-/** Share of a transaction with its writer. */
-public record WriterShare(long writerId, Share share) {}

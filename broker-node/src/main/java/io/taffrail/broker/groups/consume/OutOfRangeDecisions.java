@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.groups.consume;
+
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.LogPosition;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** Choice of the position at which a group continues if the log no longer has its own (G8, G9). */
+final class OutOfRangeDecisions {
+    private OutOfRangeDecisions() {}
+
+    /**
+     * Returns the nearest position that exists, or empty if the failure has another cause.
+     *
+     * @param wanted position that cannot be read
+     */
+    static Optional<LogPosition> nearest(LogPosition wanted, LogFailure failure) {
+        return switch (failure.error()) {
+            case OFFSET_OUT_OF_RANGE -> {
+                long start = number(failure, "log_start_offset");
+                long end = number(failure, "high_watermark");
+                yield Optional.of(
+                        new LogPosition(
+                                wanted.offset() < start ? start : end, OptionalInt.empty()));
+            }
+            case LOG_TRUNCATED ->
+                    Optional.of(
+                            new LogPosition(
+                                    number(failure, "diverging_offset"),
+                                    failure.metadata().containsKey("diverging_epoch")
+                                            ? OptionalInt.of(
+                                                    (int) number(failure, "diverging_epoch"))
+                                            : OptionalInt.empty()));
+            default -> Optional.empty();
+        };
+    }
+
+    private static long number(LogFailure failure, String key) {
+        return Long.parseLong(failure.metadata().get(key));
+    }
+}

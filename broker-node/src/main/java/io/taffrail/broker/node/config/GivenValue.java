@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.node.config;
-
-/**
- * Value that a source gives to a key. The key may not exist.
- *
- * @param where the source, with the line in a file, for error messages
- */
-record GivenValue(String key, String value, String where) {}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+import io.taffrail.model.LogPosition;
+import java.util.BitSet;
+import java.util.OptionalInt;
+import java.util.OptionalLong;
+
+/**
+ * Knowledge of which offsets after a cursor have records, and when the first of these is due (Q15).
+ * Markers and aborted records take offsets, but are no jobs. Immutable.
+ *
+ * <pre>
+ *   offsets   3 4 5 6 7 8 9      start 3, base 5, end 9, gaps {1, 2}
+ *   records   - - x - - x ?      count(3, 10) is 3, because an unknown offset counts
+ * </pre>
+ */
+public final class BacklogIndex {
+    /** Number of offsets that it covers from its first record on. */
+    static final int WINDOW = 10_000;
+
+    private final long start;
+    private final long base;
+    private final BitSet gaps;
+    private final LogPosition end;
+    private final Due earliest;
+
+    /** Record that is due before all others. */
+    private record Due(long offset, long timeMs) {
+        static final Due NONE = new Due(Long.MAX_VALUE, Long.MAX_VALUE);
+    }
+
+    private BacklogIndex(long start, long base, BitSet gaps, LogPosition end, Due earliest) {
+        this.start = start;
+        this.base = base;
+        this.gaps = gaps;
+        this.end = end;
+        this.earliest = earliest;
+    }
+
+    static BacklogIndex emptyAt(LogPosition position) {
+        return new BacklogIndex(
+                position.offset(), position.offset(), new BitSet(0), position, Due.NONE);
+    }
+
+    /** Returns the number of records in a range. Each offset that was not read counts as one. */
+    public long count(long from, long until) {
+        if (until <= from) {
+            return 0;
+        }
+        long leading = Math.max(0, Math.min(until, base) - Math.max(from, start));
+        return until - from - leading - gaps.get(index(from), index(until)).cardinality();
+    }
+
+    /** Returns whether {@link #count} is exact for a range, and not only an upper bound. */
+    public boolean covers(long from, long until) {
+        return until <= from || (start <= from && until <= end.offset());
+    }
+
+    /** Returns the first offset from {@code from} on that may have a record. */
+    long firstRecordFrom(long from) {
+        return from < start || from >= end.offset() ? from : base + gaps.nextClearBit(index(from));
+    }
+
+    private int index(long offset) {
+        return (int) Math.min(WINDOW, Math.max(0, offset - base));
+    }
+
+    /** Returns the position of the next read. */
+    LogPosition end() {
+        return end;
+    }
+
+    boolean isFull() {
+        return end.offset() - base >= WINDOW;
+    }
+
+    /** Returns the earliest due time of its records from an offset on, if it knows that. */
+    OptionalLong earliestDueMs(long from) {
+        return from <= earliest.offset ? OptionalLong.of(earliest.timeMs) : OptionalLong.empty();
+    }
+
+    /** Returns the part that a cursor has not passed. */
+    BacklogIndex from(LogPosition cursor) {
+        long offset = cursor.offset();
+        if (offset < start || offset >= end.offset()) {
+            return emptyAt(cursor);
+        }
+        return new BacklogIndex(
+                offset, Math.max(base, offset), gaps.get(index(offset), WINDOW), end, earliest);
+    }
+
+    /** Adds a read that began at its end. */
+    BacklogIndex with(QueueRead.Records read, long delayMs) {
+        long first =
+                read.records().isEmpty() ? read.next().offset() : read.records().get(0).offset();
+        long newBase = base == end.offset() ? first : base;
+        LogPosition newEnd =
+                read.next().offset() - newBase <= WINDOW
+                        ? read.next()
+                        : new LogPosition(newBase + WINDOW, OptionalInt.empty());
+        BitSet newGaps = gaps.get(0, WINDOW);
+        newGaps.set(index(end.offset()), (int) (newEnd.offset() - newBase));
+        Due due = earliest;
+        for (TaskRecord record : read.records()) {
+            if (record.offset() < newEnd.offset()) {
+                newGaps.clear((int) (record.offset() - newBase));
+                long dueMs = Math.max(record.dueMs(), record.appendTimeMs() + delayMs);
+                due = dueMs <= due.timeMs ? new Due(record.offset(), dueMs) : due;
+            }
+        }
+        return new BacklogIndex(
+                start, newBase, newGaps.get(0, WINDOW), newEnd, due); // the copy is trimmed
+    }
+}

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+/**
+ * Reason for a cursor to pass offsets (Q21), or to delay a record (Q11).
+ *
+ * @param leaderEpoch epoch of the record, or the highest one of a run
+ * @param runLength number of finished offsets of a redrive that was ended or of a replay, or 0 for
+ *     a single record
+ * @param dueMs if not 0, the record is skipped only until this time, to which a deleted queue had
+ *     postponed it
+ */
+public record CursorSkip(int leaderEpoch, long runLength, long dueMs) {
+    /** Creates a skip for good. */
+    CursorSkip(int leaderEpoch, long runLength) {
+        this(leaderEpoch, runLength, 0);
+    }
+
+    long length() {
+        return Math.max(1, runLength);
+    }
+
+    /** Returns false for a record that has replaced the skipped one. */
+    boolean appliesTo(int epoch) {
+        return runLength == 0 ? epoch == leaderEpoch : epoch <= leaderEpoch;
+    }
+}

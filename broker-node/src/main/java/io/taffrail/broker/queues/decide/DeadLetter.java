@@ -1,9 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-package io.taffrail.broker.queues.decide;
-
-/**
- * Record that must be appended to the dead topic (Q10).
- *
- * @param error reason of the last failure
- */
-public record DeadLetter(TaskId id, TaskRecord record, int attempts, String error) {}

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.BiConsumer;
+
+/**
+ * Places of a partition's open tasks in the log. Free places and page numbers are used again, so
+ * finished tasks leave no growing number of tombstones.
+ */
+final class OpenTaskPages {
+    static final int TASKS = 32;
+
+    private final List<List<OpenTask>> pages = new ArrayList<>();
+    private final BitSet full = new BitSet();
+    private final BitSet changed = new BitSet();
+
+    void add(OpenTask task) {
+        addTo(full.nextClearBit(0), task);
+        markChanged(task.page);
+    }
+
+    /** Puts a task where the log has it already. */
+    void addTo(int number, OpenTask task) {
+        page(number).add(task);
+        task.page = number;
+        full.set(number, page(number).size() >= TASKS);
+    }
+
+    void remove(OpenTask task) {
+        page(task.page).remove(task);
+        full.clear(task.page);
+        markChanged(task.page);
+    }
+
+    void markChanged(int number) {
+        changed.set(number);
+    }
+
+    private List<OpenTask> page(int number) {
+        while (pages.size() <= number) {
+            pages.add(new ArrayList<>());
+        }
+        return pages.get(number);
+    }
+
+    /** Passes each changed page to {@code receiver}, with its number. An empty one is deleted. */
+    void takeChanged(
+            TaskGrant generation, BiConsumer<Integer, Optional<QueueRecord.Page>> receiver) {
+        changed.stream()
+                .forEach(number -> {
+                    List<StoredTask> tasks = page(number).stream().map(OpenTask::stored).toList();
+                    receiver.accept(
+                            number,
+                            tasks.isEmpty()
+                                    ? Optional.empty()
+                                    : Optional.of(new QueueRecord.Page(generation, tasks)));
+                });
+        changed.clear();
+        while (!pages.isEmpty() && pages.get(pages.size() - 1).isEmpty()) {
+            pages.remove(pages.size() - 1);
+        }
+    }
+}

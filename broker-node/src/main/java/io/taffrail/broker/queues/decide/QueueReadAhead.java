@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.LogPosition;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Reads of one lane, and the records that were read ahead of its cursor. */
+final class QueueReadAhead {
+    /** Size of the records in memory from which the next read waits. */
+    private static final long AHEAD_BYTES = 1 << 20;
+
+    /** The same while memory is plentiful. A larger stock makes fewer and larger deliveries. */
+    private static final long FAR_AHEAD_BYTES = 4 << 20;
+
+    /** Lead of a leader's clock that the brokers do not correct (P16). */
+    private static final long CLOCK_TOLERANCE_MS = 60_000;
+
+    /**
+     * Open task whose record was not where it had been.
+     *
+     * @param isReplaced whether the offset has another record, or the log ends below it
+     */
+    record Doubt(long offset, boolean isReplaced) {}
+
+    final QueuePartitionState lane;
+    private final QueueMemory.Account memory;
+    private final Deque<TaskRecord> ahead = new ArrayDeque<>();
+    private long aheadBytes;
+    private LogPosition end;
+
+    Optional<QueueRead> readOfCursor = Optional.empty();
+    final TaskReads readsOfTasks;
+    Optional<Doubt> doubt = Optional.empty();
+    Optional<LogFailure> failure = Optional.empty();
+
+    /** Time before which no read begins after a failure, by the coordinator's own clock. */
+    long pausedUntilMs = Long.MIN_VALUE;
+
+    /** Pause after the next failure. The first has none, because most come from a new leader. */
+    long nextPauseMs;
+
+    /** Append time of the record at the cursor, if that was dropped while it was delayed. */
+    OptionalLong delayedAppendMs = OptionalLong.empty();
+
+    /**
+     * Due time of the record at the cursor, if that was dropped while it had no memory for its
+     * mark, or 0.
+     */
+    long unmarkedDueMs;
+
+    /** Whether the cursor passes scheduled records although no worker is connected (Q18). */
+    boolean marksAlone;
+
+    /** Offset of the last record that it could not pass then. */
+    long stoppedAloneAt = -1;
+
+    /** Time since which the record at the cursor has had an append time in the future. */
+    private OptionalLong futureSinceMs = OptionalLong.empty();
+
+    QueueReadAhead(QueuePartitionState lane, QueueMemory.Account memory) {
+        this.lane = lane;
+        this.readsOfTasks = new TaskReads(lane);
+        this.memory = memory;
+        this.end = lane.cursor().position();
+    }
+
+    /** Returns the record at the cursor, or null if it is not in memory. */
+    TaskRecord first() {
+        return ahead.peekFirst();
+    }
+
+    /** Returns the number of records in memory. */
+    int size() {
+        return ahead.size();
+    }
+
+    /** Ends a read. Returns false if it was given up. */
+    boolean takeAnswerOf(QueueRead read) {
+        if (readOfCursor.equals(Optional.of(read))) {
+            readOfCursor = Optional.empty();
+            return true;
+        }
+        return readsOfTasks.end(read);
+    }
+
+    /** Returns the position of the next read. */
+    LogPosition end() {
+        return end;
+    }
+
+    /** Returns whether to read on. Leaves room for a read of each of so many lanes. */
+    boolean needsMore(int lanes) {
+        boolean isPlentiful = memory.hasRoomFor(2 * AHEAD_BYTES * lanes);
+        return aheadBytes < (isPlentiful ? FAR_AHEAD_BYTES : AHEAD_BYTES)
+                && end.offset() < lane.limit();
+    }
+
+    void add(TaskRecord record) {
+        ahead.add(record);
+        count(record.heapBytes());
+        end = record.next();
+        delayedAppendMs = OptionalLong.empty();
+        unmarkedDueMs = 0;
+    }
+
+    /** Notes that there is no further record below {@code position}. */
+    void skipTo(LogPosition position) {
+        end = position;
+    }
+
+    TaskRecord take() {
+        TaskRecord record = ahead.remove();
+        count(-record.heapBytes());
+        return record;
+    }
+
+    /** Drops the records and the read in progress, so that the next read begins at the cursor. */
+    void restart() {
+        ahead.clear();
+        count(-aheadBytes);
+        end = lane.cursor().position();
+        readOfCursor = Optional.empty();
+        delayedAppendMs = OptionalLong.empty();
+        unmarkedDueMs = 0;
+    }
+
+    private void count(long bytes) {
+        aheadBytes += bytes;
+        memory.add(bytes);
+    }
+
+    /**
+     * Returns how long the record at the cursor has waited. One from a clock that was ahead counts
+     * from when the first of its kind was seen, so that it does not stop the lane until then (Q9).
+     */
+    long ageMs(long appendTimeMs, long nowMs) {
+        if (appendTimeMs - nowMs <= CLOCK_TOLERANCE_MS) {
+            futureSinceMs = OptionalLong.empty();
+            return nowMs - appendTimeMs;
+        }
+        futureSinceMs = OptionalLong.of(futureSinceMs.orElse(nowMs));
+        return nowMs - futureSinceMs.getAsLong();
+    }
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+import com.google.common.collect.Maps;
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.LogPosition;
+import java.util.Map;
+import java.util.Optional;
+
+/**
+ * Repetition of the jobs from a position on (Q27). Unlike a reset, it keeps the generation and
+ * never moves the cursor forward, so the unfinished jobs before the position stay. Cancelled and
+ * dead jobs become skips. The cursor cannot simply ask the {@link TaskOutcomeHistory}, which know
+ * no epochs and would let it pass a new record at the offset of a cancelled one.
+ */
+public final class QueueReplay {
+    private final TaskTable table;
+    private final InheritedReservations inherited;
+    private final TaskIntake feeding;
+    private final TaskAdminDecisions jobs;
+    private final QueuePartitionState lane;
+    private final LogPosition position;
+    private final RangeSet<Long> cancelled = TreeRangeSet.create();
+
+    QueueReplay(
+            TaskTable table,
+            InheritedReservations inherited,
+            TaskIntake feeding,
+            TaskAdminDecisions jobs,
+            QueuePartitionState lane,
+            LogPosition position) {
+        this.table = table;
+        this.inherited = inherited;
+        this.feeding = feeding;
+        this.jobs = jobs;
+        this.lane = lane;
+        this.position = position;
+        long until = Math.max(lane.offset(), lane.skips.endOffset());
+        table.endings().forEachNotDone(lane.partition, position.offset(), until, this::note);
+    }
+
+    /** An ending is out of date if its offset has an unfinished job. A single skip stays anyway. */
+    private void note(long offset) {
+        CursorSkip own = lane.skips.all().get(offset);
+        boolean hasEnded =
+                (offset < lane.offset() || lane.skips.has(offset))
+                        && !lane.open.containsKey(offset)
+                        && lane.schedule.find(offset).isEmpty();
+        if (hasEnded
+                && runs() <= DeletedQueueCursors.MAX_RUNS
+                && (own == null || own.runLength() > 0)
+                && jobs.staysOutOfReplay(lane, offset)) {
+            cancelled.add(Range.closedOpen(offset, offset + 1));
+        }
+    }
+
+    public int runs() {
+        return cancelled.asRanges().size();
+    }
+
+    /**
+     * Returns why the replay cannot be made.
+     *
+     * @param runs those of this partition and of the others that the reset has planned
+     */
+    public Optional<LogFailure> refusal(int runs) {
+        return runs == 0 || (runs <= DeletedQueueCursors.MAX_RUNS && table.hasRoomForSkips(runs))
+                ? Optional.empty()
+                : Optional.of(
+                        QueueMemory.exceeded(
+                                "passing the cancelled jobs of this replay", "go back less far"));
+    }
+
+    /** Must follow the creation of this object without another change of the queue. */
+    public void run() {
+        // The present runs may also have done jobs, of a deleted queue with this name (Q11).
+        Map<Long, CursorSkip> runs =
+                Map.copyOf(Maps.filterValues(lane.skips.all(), skip -> skip.runLength() > 0));
+        int epoch =
+                runs.values().stream()
+                        .map(CursorSkip::leaderEpoch)
+                        .reduce(
+                                lane.cursor().position().leaderEpoch().orElse(Integer.MAX_VALUE),
+                                Math::max);
+        inherited.beforeReset(lane);
+        table.beforeReplay(lane);
+        table.dropFrom(lane, position.offset());
+        runs.forEach(this::endAtPosition);
+        cancelled
+                .asRanges()
+                .forEach(run -> lane.skips.addRun(run.lowerEndpoint(), run.upperEndpoint(), epoch));
+        lane.rewind(
+                lane.cursor().generation(),
+                position.offset() <= lane.offset() ? position : lane.cursor().position());
+        table.markChanged(lane);
+        feeding.begin(lane);
+    }
+
+    /** Keeps only the part of a run that lies before the position. */
+    private void endAtPosition(long from, CursorSkip run) {
+        if (from + run.runLength() > position.offset()) {
+            lane.skips.revoke(from);
+            lane.skips.addRun(from, position.offset(), run.leaderEpoch());
+        }
+    }
+}

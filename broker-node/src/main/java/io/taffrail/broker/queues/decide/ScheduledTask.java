@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+/** Scheduled job. Marks are ordered as they become due. */
+public record ScheduledTask(long dueMs, long offset) implements Comparable<ScheduledTask> {
+    @Override
+    public int compareTo(ScheduledTask other) {
+        return dueMs == other.dueMs
+                ? Long.compare(offset, other.offset)
+                : Long.compare(dueMs, other.dueMs);
+    }
+}

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+/**
+ * Number of one delivery of a task, or of one start of a partition. None is given twice (Q5).
+ *
+ * @param epoch leader epoch of the coordinator
+ */
+public record TaskGrant(int epoch, long number) implements Comparable<TaskGrant> {
+    /** Value below all grants. */
+    public static final TaskGrant NONE = new TaskGrant(0, 0);
+
+    public boolean isAfter(TaskGrant other) {
+        return compareTo(other) > 0;
+    }
+
+    @Override
+    public int compareTo(TaskGrant other) {
+        return epoch == other.epoch
+                ? Long.compare(number, other.number)
+                : Integer.compare(epoch, other.epoch);
+    }
+}

@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import java.util.Optional;
+
+/** Source of the grants of one coordinator, in ascending order. */
+final class TaskGrantSequence {
+    private TaskGrant last;
+    private Optional<TaskGrant> committed = Optional.empty();
+
+    TaskGrantSequence(TaskGrant last) {
+        this.last = last;
+    }
+
+    TaskGrant next() {
+        last = new TaskGrant(last.epoch(), last.number() + 1);
+        return last;
+    }
+
+    TaskGrant last() {
+        return last;
+    }
+
+    void onCommitted(TaskGrant upTo) {
+        committed = Optional.of(upTo);
+    }
+
+    boolean areCommitsReported() {
+        return committed.isPresent();
+    }
+
+    boolean isCommitted(TaskGrant grant) {
+        return committed.isPresent() && !grant.isAfter(committed.get());
+    }
+
+    /** Returns why a grant cannot be judged here: a later coordinator has given it. */
+    Optional<LogFailure> refusalOf(TaskGrant grant) {
+        return grant.isAfter(last)
+                ? Optional.of(
+                        LogFailure.of(LogError.RECONNECT, "the queue has a newer coordinator"))
+                : Optional.empty();
+    }
+}

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+/**
+ * Bucket with a token for each task that may be dealt (Q23). It holds those of one second, and at
+ * least one. It begins empty, so that a failover causes no burst.
+ */
+final class TaskRateLimiter {
+    private QueueDeliveryControls controls = QueueDeliveryControls.NONE;
+    private double tokens;
+    private long filledMs;
+
+    /** Adds the tokens up to this time of the coordinator. */
+    void fill(QueueDeliveryControls present, long nowMs) {
+        double rate = present.ratePerSecond();
+        tokens =
+                rate == controls.ratePerSecond()
+                        ? Math.min(Math.max(1, rate), tokens + rate * (nowMs - filledMs) / 1_000)
+                        : 0;
+        controls = present;
+        filledMs = nowMs;
+    }
+
+    boolean allowsATask() {
+        return !controls.paused() && (controls.ratePerSecond() == 0 || tokens >= 1);
+    }
+
+    void onTask() {
+        tokens--;
+    }
+}

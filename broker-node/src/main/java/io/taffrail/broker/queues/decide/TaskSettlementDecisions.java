@@ -1,0 +1,143 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+import io.taffrail.broker.queues.decide.StoredTask.State;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import java.util.List;
+import java.util.Optional;
+
+/** Decisions about the ends of attempts: answers of workers, and their silence (Q3, Q5). */
+final class TaskSettlementDecisions {
+    /** Length to which the text of an error is shortened. */
+    static final int MAX_ERROR_CHARS = 512;
+
+    private final TaskTable table;
+    private final WorkerRegistry workers;
+    private final TaskGrantSequence grants;
+
+    TaskSettlementDecisions(TaskTable table, WorkerRegistry workers, TaskGrantSequence grants) {
+        this.table = table;
+        this.workers = workers;
+        this.grants = grants;
+    }
+
+    /** Returns why an outcome does not count, or empty if it does or has counted before. */
+    Optional<LogFailure> settle(TaskId id, TaskAttemptOutcome outcome, Optional<String> principal) {
+        if (grants.refusalOf(id.grant()).isPresent()) {
+            return grants.refusalOf(id.grant());
+        }
+        boolean wasLost = workers.onAnswer(id, principal);
+        QueuePartitionState lane = table.lanes().get(id.partition());
+        if (lane == null
+                || (id.offset() >= lane.offset() && !lane.skips.has(id.offset()))
+                || !id.grant().isAfter(lane.cursor().generation())) {
+            return lost("the queue was reset, or the record is gone");
+        }
+        OpenTask task = lane.open.get(id.offset());
+        if (task == null) {
+            if (wasLost
+                    && outcome instanceof TaskAttemptOutcome.Done
+                    && table.endings().of(lane.partition, id.offset())
+                            == TaskStatus.State.CANCELLED) {
+                table.endings().put(lane.partition, id.offset(), TaskStatus.State.DONE);
+            }
+            return wasLost ? lost("the task has ended without this attempt") : Optional.empty();
+        }
+        boolean isOfCaller =
+                task.holder.filter(holder -> !holder.isForeignTo(principal)).isPresent();
+        if (outcome instanceof TaskAttemptOutcome.Done
+                && (wasLost || isOfCaller)
+                && isEarlierAttempt(id, task)) {
+            return succeedLate(task);
+        }
+        if (!task.grant.equals(id.grant()) || !isOfCaller) {
+            return lost("the task has had another attempt since");
+        }
+        if (outcome instanceof TaskAttemptOutcome.Done && task.state != State.DYING) {
+            table.succeed(task);
+        } else if (task.state == State.HELD) {
+            giveBack(task, outcome);
+        } else if (wasLost
+                || task.state == State.LAPSED
+                || outcome instanceof TaskAttemptOutcome.Done) {
+            return lost("the attempt had ended before this answer");
+        }
+        return Optional.empty();
+    }
+
+    private static boolean isEarlierAttempt(TaskId id, OpenTask task) {
+        return task.grant.isAfter(id.grant()) && !task.firstGrant.isAfter(id.grant());
+    }
+
+    private Optional<LogFailure> succeedLate(OpenTask task) {
+        if (task.state == State.DYING) {
+            return lost("the task has become a dead letter");
+        }
+        if (task.state == State.HELD && task.keyHash != 0) {
+            // The next record of the key must not run beside the present attempt (Q7). The log does
+            // not have this success yet, so the worker gets no confirmation.
+            table.endWithAttempt(task);
+            return lost("another attempt runs, with which the task will end");
+        }
+        if (task.state == State.HELD) {
+            workers.announceLoss(task);
+        }
+        table.succeed(task);
+        return Optional.empty();
+    }
+
+    private void giveBack(OpenTask task, TaskAttemptOutcome outcome) {
+        switch (outcome) {
+            case TaskAttemptOutcome.Retry retry ->
+                    table.retry(task, shortened(retry.error()), retry.delayMs());
+            case TaskAttemptOutcome.Postpone postpone ->
+                    table.postpone(
+                            task,
+                            postpone.cause().isEmpty()
+                                    ? "the handler has postponed it"
+                                    : shortened(postpone.cause()),
+                            postpone.delayMs());
+            case TaskAttemptOutcome.Reject reject -> table.reject(task, shortened(reject.error()));
+            default -> table.release(task);
+        }
+    }
+
+    private static String shortened(String error) {
+        if (error.length() <= MAX_ERROR_CHARS) {
+            return error;
+        }
+        return error.substring(
+                0,
+                MAX_ERROR_CHARS
+                        - (Character.isHighSurrogate(error.charAt(MAX_ERROR_CHARS - 1)) ? 1 : 0));
+    }
+
+    private static Optional<LogFailure> lost(String why) {
+        return Optional.of(LogFailure.of(LogError.GRANT_LOST, why));
+    }
+
+    /** Gives a worker no more tasks, and releases those after the last one that it will run. */
+    void stop(WorkerIdentity holder, TaskGrant received) {
+        workers.find(holder.workerId())
+                .filter(worker -> !worker.isForeignTo(holder.principal()))
+                .ifPresent(worker -> {
+                    worker.stopped = true;
+                    List.copyOf(worker.held.tailMap(received, false).values())
+                            .forEach(table::release);
+                    workers.forgetLostAfter(worker, received);
+                });
+    }
+
+    /** Ends the attempts whose workers are gone, or which have taken too long. */
+    void expire(long nowMs) {
+        workers.expire(nowMs, worker -> List.copyOf(worker.held.values()).forEach(table::orphan));
+        long timeoutMs = table.settings().timeoutMs().orElse(Long.MAX_VALUE);
+        for (WorkerSession worker : workers.all()) {
+            worker.held.values().stream()
+                    .takeWhile(task -> nowMs - task.heldSinceMs >= timeoutMs)
+                    .toList()
+                    .forEach(table::timeOut);
+        }
+    }
+}

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+import java.util.Optional;
+
+/**
+ * Worker that has received a task.
+ *
+ * @param workerId random number that the worker's first broker has chosen
+ * @param principal proven name of the client, if it is known (G17)
+ */
+public record WorkerIdentity(long workerId, Optional<String> principal) {
+    /** Returns whether another principal than the worker's makes a call. */
+    boolean isForeignTo(Optional<String> caller) {
+        return principal.isPresent() && caller.isPresent() && !principal.equals(caller);
+    }
+}

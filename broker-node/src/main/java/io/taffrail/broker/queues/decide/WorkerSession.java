@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.decide;
+
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Optional;
+import java.util.TreeMap;
+
+/** Worker of a queue. It lives as long as one of its streams has a lease (Q3). */
+final class WorkerSession {
+    /**
+     * Stream of a worker. There are several while a broker has not noticed the end of an old one.
+     */
+    static final class StreamLease {
+        /** Estimate of its heap, with that of its worker. */
+        static final int BYTES = 1_024;
+
+        final WorkerSession worker;
+        final List<TaskId> unannounced = new ArrayList<>();
+        WorkerPoll poll; // null unless one waits
+        long answerMs;
+        long leaseMs;
+        boolean hasLeft;
+
+        StreamLease(WorkerSession worker) {
+            this.worker = worker;
+        }
+    }
+
+    final Optional<WorkerIdentity> holder; // one object for all its tasks
+    final Map<Long, StreamLease> seats = new LinkedHashMap<>();
+    final NavigableMap<TaskGrant, OpenTask> held = new TreeMap<>();
+
+    /** Tasks that were taken from it, and that it may still work on. */
+    final NavigableMap<TaskGrant, TaskId> lost = new TreeMap<>();
+
+    /** Most tasks that it has asked for. */
+    int places;
+
+    /** Last grant that it had received when it named its running tasks. */
+    TaskGrant reported = TaskGrant.NONE;
+
+    /** Its last grant, if only one stream can have received that, else none (Q17). */
+    TaskGrant soleGrant = TaskGrant.NONE;
+
+    /** Limit of the poll that got that grant. */
+    int maxBytes;
+
+    String givenName = "";
+    int suspects;
+    boolean stopped;
+
+    WorkerSession(WorkerIdentity holder) {
+        this.holder = Optional.of(holder);
+    }
+
+    /** Returns the number of tasks that take its room. */
+    int load() {
+        return held.size() + lost.size();
+    }
+
+    boolean isForeignTo(Optional<String> principal) {
+        return holder.orElseThrow().isForeignTo(principal);
+    }
+
+    String name() {
+        return givenName.isEmpty() ? Long.toHexString(holder.orElseThrow().workerId()) : givenName;
+    }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.queues.service;
+
+import io.taffrail.api.internal.v1.QueueRequest;
+import io.taffrail.api.v1.RefusedOutcome;
+import io.taffrail.api.v1.SettleRequest;
+import io.taffrail.api.v1.SettleResponse;
+import io.taffrail.api.v1.TaskRejection;
+import io.taffrail.api.v1.TaskRetry;
+import io.taffrail.broker.coordinator.state.DecisionTime;
+import io.taffrail.broker.queues.decide.TaskAttemptOutcome;
+import io.taffrail.broker.queues.decide.TaskId;
+import io.taffrail.broker.queues.decide.TaskQueue;
+import io.taffrail.broker.queues.decide.WorkerIdentity;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/** Request of Settle with its ids decoded. Immutable. */
+record DecodedSettleRequest(
+        List<Item> items,
+        Optional<TaskIds.Resume> stop,
+        List<TaskId> running,
+        Optional<TaskIds.Resume> runner,
+        Optional<String> principal) {
+    /** Outcome of one task, with the id as its worker has sent it. */
+    record Item(String text, TaskId id, TaskAttemptOutcome outcome) {}
+
+    private static final TaskAttemptOutcome DONE = new TaskAttemptOutcome.Done();
+    private static final TaskAttemptOutcome RELEASE = new TaskAttemptOutcome.Release();
+
+    static DecodedSettleRequest of(QueueRequest asked) throws RefusedException {
+        SettleRequest request = asked.getSettle();
+        TaskIds ids = new TaskIds(asked.getQueue());
+        List<Item> items = new ArrayList<>();
+        for (String id : request.getDoneList()) {
+            items.add(new Item(id, ids.task(id, "done"), DONE));
+        }
+        for (TaskRetry retry : request.getRetryList()) {
+            items.add(new Item(retry.getId(), ids.task(retry.getId(), "retry.id"), outcome(retry)));
+        }
+        for (TaskRejection reject : request.getRejectList()) {
+            items.add(
+                    new Item(
+                            reject.getId(),
+                            ids.task(reject.getId(), "reject.id"),
+                            new TaskAttemptOutcome.Reject(reject.getError())));
+        }
+        for (String id : request.getReleaseList()) {
+            items.add(new Item(id, ids.task(id, "release"), RELEASE));
+        }
+        List<TaskId> running = new ArrayList<>();
+        for (String id : request.getRunningList()) {
+            running.add(ids.task(id, "running"));
+        }
+        return new DecodedSettleRequest(
+                items,
+                request.getStop().isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(ids.resume(request.getStop(), "stop")),
+                running,
+                running.isEmpty()
+                        ? Optional.empty()
+                        : Optional.of(ids.resume(request.getResume(), "resume")),
+                WorkTranslator.principal(asked));
+    }
+
+    private static TaskAttemptOutcome outcome(TaskRetry retry) {
+        OptionalLong delayMs =
+                retry.hasDelayMs() ? OptionalLong.of(retry.getDelayMs()) : OptionalLong.empty();
+        return retry.getKeepAttempt()
+                ? new TaskAttemptOutcome.Postpone(retry.getError(), delayMs)
+                : new TaskAttemptOutcome.Retry(retry.getError(), delayMs);
+    }
+
+    /**
+     * @throws RefusedException if a newer coordinator must decide. It repeats the earlier items
+     *     without harm (Q5)
+     */
+    SettleResponse applyTo(TaskQueue queue, DecisionTime now) throws RefusedException {
+        SettleResponse.Builder response = SettleResponse.newBuilder();
+        if (runner.isPresent()) {
+            WorkerIdentity holder = new WorkerIdentity(runner.get().workerId(), principal);
+            queue.onRunning(holder, runner.get().received(), running);
+        }
+        for (Item item : items) {
+            Optional<LogFailure> refusal = queue.settle(item.id, item.outcome, principal, now);
+            QueueChanges.require(refusal.filter(why -> why.error() != LogError.GRANT_LOST));
+            refusal.ifPresent(why ->
+                    response.addRefused(
+                            RefusedOutcome.newBuilder().setId(item.text).setCause(why.message())));
+        }
+        stop.ifPresent(resume ->
+                queue.stop(
+                        new WorkerIdentity(resume.workerId(), principal), resume.received(), now));
+        return response.build();
+    }
+}

@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.records.produce;
+
+import io.grpc.Deadline;
+import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.ProduceRequest;
+import io.taffrail.broker.ListenerRegistration;
+import io.taffrail.broker.records.forward.ForwardOutcome;
+import io.taffrail.broker.records.forward.ForwardedAck;
+import io.taffrail.broker.records.trace.TraceContext;
+import io.taffrail.broker.replication.api.AppendTicket;
+import io.taffrail.broker.replication.api.PartitionLeader;
+import io.taffrail.broker.replication.api.PartitionLookup;
+import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
+import io.taffrail.broker.replication.api.PartitionQuery;
+import io.taffrail.broker.transport.stream.CombinedFutures;
+import io.taffrail.broker.transport.stream.StreamFailure;
+import io.taffrail.model.Futures;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.RefusedException;
+import io.taffrail.model.batch.ProducedBatch;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.TimeUnit;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/** Appends of one call to the partitions of one topic, here or at other brokers. */
+final class TopicAppender {
+    private static final Logger LOG = LoggerFactory.getLogger(TopicAppender.class);
+
+    private final ProduceServices services;
+    private final OpenWriteCalls writes;
+    private final ValidatedAppend terms;
+    private final AppendCancellation cancellation;
+    private final Deadline deadline; // null if the client set none
+    private final TraceContext trace;
+    private final Executor executor;
+    private final long receivedNanos;
+
+    /**
+     * Creates the appends of a call that has just been received.
+     *
+     * @param deadline null if the client set none
+     * @param trace W3C trace context of the request
+     * @param executor runs work that takes longer for larger requests
+     */
+    TopicAppender(
+            ProduceServices services,
+            OpenWriteCalls writes,
+            ValidatedAppend terms,
+            AppendCancellation cancellation,
+            Deadline deadline,
+            TraceContext trace,
+            Executor executor) {
+        this.services = services;
+        this.writes = writes;
+        this.terms = terms;
+        this.cancellation = cancellation;
+        this.deadline = deadline;
+        this.trace = trace;
+        this.executor = executor;
+        this.receivedNanos = services.clock().nanoTime();
+    }
+
+    /**
+     * Appends all shares at the same time. Completes when the last one is acknowledged or has
+     * failed.
+     */
+    CompletableFuture<List<PartitionAppendResult>> run(List<PartitionAppend> shares) {
+        List<CompletableFuture<PartitionAppendResult>> results = new ArrayList<>();
+        for (PartitionAppend share : shares) {
+            results.add(
+                    append(share, share.query())
+                            .exceptionally(TopicAppender::failed)
+                            .thenApply(share::with));
+        }
+        return CombinedFutures.list(results);
+    }
+
+    private CompletableFuture<PartitionAppendOutcome> append(
+            PartitionAppend share, PartitionQuery query) {
+        return cancellation
+                .unlessCancelled(services.partitions().find(query), PartitionLookup.Failed::new)
+                .thenComposeAsync(lookup -> append(share, lookup), executor);
+    }
+
+    private CompletableFuture<PartitionAppendOutcome> append(
+            PartitionAppend share, PartitionLookup lookup) {
+        if (lookup instanceof PartitionLookup.Failed failure) {
+            return failed(failure.failure());
+        }
+        if (cancellation.isCancelled() || isLate()) {
+            return failed(late());
+        }
+        PlainRecords records = share.of(terms, services.clock().wallMs());
+        try {
+            return lookup instanceof Elsewhere elsewhere
+                    ? forward(elsewhere, records)
+                    : append(share, ((PartitionLookup.Here) lookup).leader(), records);
+        } catch (RefusedException e) {
+            return failed(e.failure());
+        }
+    }
+
+    private CompletableFuture<PartitionAppendOutcome> append(
+            PartitionAppend share, PartitionLeader leader, PlainRecords records)
+            throws RefusedException {
+        List<ProducedBatch> batches = records.batches(leader.config().maxMessageBytes());
+        return writes.append(() -> append(leader, batches))
+                .orElseGet(() -> appendAtNextLeader(share, leader));
+    }
+
+    private CompletableFuture<PartitionAppendOutcome> append(
+            PartitionLeader leader, List<ProducedBatch> batches) {
+        return leader.submit(
+                        batches,
+                        terms.expectedBaseOffset(),
+                        terms.acks(),
+                        timeLeft(),
+                        () -> !cancellation.isCancelled())
+                .thenCompose(ticket -> onAppended(leader, batches, ticket));
+    }
+
+    private CompletableFuture<PartitionAppendOutcome> onAppended(
+            PartitionLeader leader, List<ProducedBatch> batches, AppendTicket ticket) {
+        services.traces().appended(trace, receivedNanos, leader.partition(), ticket);
+        if (ticket instanceof AppendTicket.Refused refused) {
+            return failed(locate(refused.failure()));
+        }
+        AppendTicket.Accepted accepted = (AppendTicket.Accepted) ticket;
+        return cancellation
+                .unlessCancelled(accepted.acknowledged(), Optional::of)
+                .thenApply(failure ->
+                        failure.isPresent()
+                                ? new PartitionAppendOutcome.Failed(
+                                        StatusTranslator.toStatus(failure.get()))
+                                : PartitionAppendOutcome.Appended.of(
+                                        batches, accepted.results(), leader.leaderEpoch()));
+    }
+
+    /** Waits until the current leadership has ended, and then appends at the next leader. */
+    private CompletableFuture<PartitionAppendOutcome> appendAtNextLeader(
+            PartitionAppend share, PartitionLeader leader) {
+        CompletableFuture<Void> ended = new CompletableFuture<>();
+        Runnable look =
+                () -> {
+                    if (leader.ended().isPresent()) {
+                        ended.complete(null);
+                    }
+                };
+        ListenerRegistration subscription = leader.subscribe(look);
+        look.run(); // the leadership may have ended before the subscription
+        return ended.thenCompose(none -> {
+            subscription.close();
+            return appendAfter(leader, leader.ended().orElseThrow(), share);
+        });
+    }
+
+    private CompletableFuture<PartitionAppendOutcome> appendAfter(
+            PartitionLeader former, LogFailure end, PartitionAppend share) {
+        String nextEpoch = end.metadata().get("leader_epoch");
+        if (nextEpoch == null) { // the leadership ended without an election
+            return failed(end);
+        }
+        PartitionQuery next =
+                new PartitionQuery(
+                        share.query().topic(),
+                        share.query().partition(),
+                        Optional.of(former.partition().topicId()),
+                        OptionalInt.of(Integer.parseInt(nextEpoch)));
+        return append(share, next);
+    }
+
+    // Forwarding
+
+    /**
+     * Forwards plain records. The leader builds the batches, because it knows the topic's size
+     * limit, and must recognise the timestamps that it filled in when it checks a retry (P23).
+     */
+    private CompletableFuture<PartitionAppendOutcome> forward(
+            Elsewhere leader, PlainRecords records) {
+        int timeoutMs = (int) Math.min(Integer.MAX_VALUE, 1 + timeLeft().toMillis());
+        ProduceRequest.Builder request = records.toRequest();
+        request.getOpenBuilder().setAcks(terms.request().getAcks()).setTimeoutMs(timeoutMs);
+        terms.expectedBaseOffset().ifPresent(request::setExpectedBaseOffset);
+        CompletableFuture<ForwardOutcome<ForwardedAck>> sent =
+                services.forwarding().append(request.build(), trace, leader);
+        return cancellation
+                .unlessCancelled(
+                        sent, why -> new ForwardOutcome.Failed<>(StatusTranslator.toStatus(why)))
+                .whenComplete((outcome, thrown) -> sent.cancel(false))
+                .thenApply(outcome -> outcome(outcome, records));
+    }
+
+    private static PartitionAppendOutcome outcome(
+            ForwardOutcome<ForwardedAck> outcome, PlainRecords records) {
+        return outcome.match(
+                ack -> PartitionAppendOutcome.Appended.of(records.count(), ack),
+                why ->
+                        new PartitionAppendOutcome.Failed(
+                                StatusTranslator.fromStatus(why)
+                                        .map(failure ->
+                                                StatusTranslator.toStatus(records.locate(failure)))
+                                        .orElse(why)));
+    }
+
+    private boolean isLate() {
+        Duration left = timeLeft();
+        return left.isNegative() || left.isZero();
+    }
+
+    private Duration timeLeft() {
+        return deadline == null
+                ? ProduceSlotOptions.DEFAULT_TIMEOUT
+                : Duration.ofNanos(deadline.timeRemaining(TimeUnit.NANOSECONDS));
+    }
+
+    /** Returns the outcome of a share that threw, because others may be stored. */
+    private static PartitionAppendOutcome failed(Throwable thrown) {
+        Throwable cause = Futures.causeOf(thrown);
+        if (cause instanceof RejectedExecutionException) { // thrown before anything was appended
+            return new PartitionAppendOutcome.Failed(
+                    StatusTranslator.toStatus(StreamFailure.noWorker()));
+        }
+        return new PartitionAppendOutcome.Failed(
+                StreamFailure.ofWrite(cause, "an Append call", LOG));
+    }
+
+    private static CompletableFuture<PartitionAppendOutcome> failed(LogFailure failure) {
+        return CompletableFuture.completedFuture(
+                new PartitionAppendOutcome.Failed(StatusTranslator.toStatus(failure)));
+    }
+
+    private static LogFailure late() {
+        return LogFailure.of(
+                LogError.NOT_COMMITTED_IN_TIME, "the call ended before its records were appended");
+    }
+
+    private static LogFailure locate(LogFailure failure) {
+        return failure.isInvalidArgument() ? failure.inField("records") : failure;
+    }
+
+    /** Counts a result in the metrics. */
+    void observe(PartitionAppendResult result) {
+        if (result.outcome() instanceof PartitionAppendOutcome.Failed failed) {
+            services.observer().failed(StatusTranslator.reason(failed.why()));
+        } else {
+            services.observer()
+                    .acknowledged(
+                            result.records().size(), services.clock().nanoTime() - receivedNanos);
+        }
+    }
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.replication.leader;
+
+import io.taffrail.broker.replication.api.FollowerOpenOutcome;
+import io.taffrail.broker.replication.decide.FollowerOpenRequest;
+import io.taffrail.logstore.PartitionLog;
+import io.taffrail.logstore.RestartPoint;
+import io.taffrail.model.OffsetAndEpoch;
+import java.io.IOException;
+import java.util.Optional;
+import java.util.OptionalInt;
+
+/** Comparison of a follower's log with its leader's (P12, KIP-279). */
+final class LogDivergenceCheck {
+    private LogDivergenceCheck() {}
+
+    /**
+     * Returns what the follower has to do first, or empty if the logs agree up to the follower's
+     * end.
+     *
+     * @param overtaken whether the follower cannot continue its log (P16, P22)
+     */
+    static Optional<FollowerOpenOutcome> of(
+            PartitionLog log, FollowerOpenRequest open, boolean overtaken) throws IOException {
+        long end = open.logEndOffset();
+        if (overtaken) {
+            RestartPoint start = log.restartPoint();
+            return hasBegunAt(start, open)
+                    ? Optional.empty()
+                    : Optional.of(new FollowerOpenOutcome.Restart(start));
+        }
+        if (open.lastEpoch().isEmpty()) {
+            return end <= log.logEndOffset()
+                    ? Optional.empty()
+                    : Optional.of(new FollowerOpenOutcome.Restart(log.restartPoint()));
+        }
+        int asked = open.lastEpoch().getAsInt();
+        Optional<OffsetAndEpoch> own = log.endOfEpoch(asked);
+        if (own.isEmpty()) {
+            return Optional.of(withoutCommonEpoch(log));
+        }
+        boolean agrees = own.get().leaderEpoch() == asked && end <= own.get().offset();
+        return agrees
+                ? Optional.empty()
+                : Optional.of(
+                        new FollowerOpenOutcome.Diverged(
+                                OptionalInt.of(own.get().leaderEpoch()), own.get().offset()));
+    }
+
+    /**
+     * Returns the answer for a follower whose last epoch is older than every epoch here. If older
+     * epochs were deleted here with their entries, comparing epochs cannot show the follower where
+     * to truncate, so it begins again.
+     */
+    private static FollowerOpenOutcome withoutCommonEpoch(PartitionLog log) throws IOException {
+        return log.logStartOffset() > 0
+                ? new FollowerOpenOutcome.Restart(log.restartPoint())
+                : new FollowerOpenOutcome.Diverged(OptionalInt.empty(), 0);
+    }
+
+    /**
+     * Returns whether the follower has already begun again at {@code start}. It has no entries, and
+     * its log begins where the first readable entry does, which may be below the log start. It also
+     * knows the tombstone horizon. Once it leads, it needs that horizon for followers that still
+     * have the records which those tombstones deleted (P22).
+     */
+    private static boolean hasBegunAt(RestartPoint start, FollowerOpenRequest open) {
+        return open.lastEpoch().isEmpty()
+                && open.logEndOffset() == start.offset()
+                && open.tombstoneHorizon() == start.tombstoneHorizon();
+    }
+}

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.broker.transactions.decide;
+
+import io.taffrail.broker.coordinator.state.CoordinatorEvent;
+import io.taffrail.broker.coordinator.state.CoordinatorReply;
+import io.taffrail.broker.coordinator.state.CoordinatorResultBuilder;
+import io.taffrail.broker.coordinator.state.GroupMemoryDecisions;
+import io.taffrail.broker.coordinator.state.KafkaTransaction;
+import io.taffrail.broker.coordinator.state.PartitionId;
+import io.taffrail.broker.coordinator.state.TransactionPart;
+import io.taffrail.broker.coordinator.state.WriterEntry;
+import io.taffrail.broker.coordinator.state.WriterTransactionPart;
+import io.taffrail.broker.transactions.writers.WriterLifecycleDecisions;
+import io.taffrail.broker.transactions.writers.WriterMemoryDecisions;
+import io.taffrail.model.ConfirmedShare;
+import io.taffrail.model.LogError;
+import io.taffrail.model.LogFailure;
+import io.taffrail.model.TransactionLimits;
+import io.taffrail.model.cluster.MetadataImage;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.function.Predicate;
+
+/** Decisions about the transactions of writers (T1, T4, T5, T7, T8). */
+public final class TransactionDecisions {
+    /** Maximum number of a writer's shares that wait for their markers. */
+    static final int MAX_UNMARKED = 4 * TransactionLimits.MAX_PARTITIONS;
+
+    private TransactionDecisions() {}
+
+    public static CoordinatorReply decide(
+            CoordinatorResultBuilder draft, CoordinatorEvent.Transact event) {
+        Optional<WriterEntry> found =
+                draft.table().writers().find(event.groupId(), event.writerId());
+        if (found.isEmpty()) {
+            return WriterLifecycleDecisions.unknown(draft, event.groupId(), event.writerId());
+        }
+        WriterEntry writer = found.get();
+        if (writer.stage().isPresent()) {
+            return new CoordinatorReply.Refused(
+                    LogFailure.invalidArgument("writer", "is staged, so it needs EndTransaction"));
+        }
+        if (event.number() < writer.committedCount()) {
+            boolean isRepeated =
+                    event.number() == writer.committedCount() - 1
+                            && event.digest().equals(writer.digest());
+            return isRepeated ? new CoordinatorReply.Done() : wrongNumber(event, writer);
+        }
+        if (!writer.isOpen()) {
+            return aborted(writer.closedCause().orElseThrow(), "its writer is closed");
+        }
+        return event.number() > writer.committedCount()
+                ? wrongNumber(event, writer)
+                : decideNext(draft, event, writer);
+    }
+
+    private static CoordinatorReply decideNext(
+            CoordinatorResultBuilder draft, CoordinatorEvent.Transact event, WriterEntry writer) {
+        Optional<LogFailure> failure =
+                event.failure().or(() -> TransactionOffsetDecisions.refusal(draft, event));
+        if (failure.isPresent()) {
+            String cause = causeOf(failure.get());
+            WriterLifecycleDecisions.close(draft, event.writerId(), cause);
+            return aborted(
+                    cause,
+                    failure.get().field().map(field -> field + ": ").orElse("")
+                            + failure.get().message());
+        }
+        Optional<LogFailure> obstacle = obstacle(draft, event, writer);
+        if (obstacle.isPresent()) {
+            return new CoordinatorReply.Refused(obstacle.get());
+        }
+        draft.put(
+                event.writerId(),
+                writer.committed(event.digest(), event.shares(), draft.now().wallMs()));
+        TransactionOffsetDecisions.store(draft, event);
+        if (event.number() + 1 == Integer.MAX_VALUE) {
+            WriterLifecycleDecisions.close(
+                    draft, event.writerId(), "CLOSED"); // it has no number left
+        }
+        return new CoordinatorReply.Done();
+    }
+
+    private static String causeOf(LogFailure failure) {
+        return failure.metadata().getOrDefault("cause", failure.error().name());
+    }
+
+    /** Returns why a valid transaction cannot commit yet. */
+    private static Optional<LogFailure> obstacle(
+            CoordinatorResultBuilder draft, CoordinatorEvent.Transact event, WriterEntry writer) {
+        // Otherwise the next confirmed metadata could take the topic for deleted, and drop the
+        // share.
+        if (!event.shares().stream().map(TransactionPart::partition).allMatch(draft::exists)) {
+            return Optional.of(
+                    LogFailure.of(
+                            LogError.LEADER_UNKNOWN,
+                            "the coordinator does not know a partition of the transaction yet"));
+        }
+        if (writer.unmarked().size() + event.shares().size() > MAX_UNMARKED) {
+            return Optional.of(
+                    LogFailure.of(
+                            LogError.OVERLOADED,
+                            "%d shares of earlier transactions wait for their partitions; check the cluster's health"
+                                    .formatted(writer.unmarked().size())));
+        }
+        Optional<LogFailure> ofPositions =
+                event.moves().isEmpty()
+                        ? Optional.empty()
+                        : GroupMemoryDecisions.ofStored(
+                                draft,
+                                event.groupId(),
+                                TransactionOffsetDecisions.growth(draft, event));
+        return ofPositions.or(() -> WriterMemoryDecisions.ofShares(draft, event.shares().size()));
+    }
+
+    static CoordinatorReply aborted(String cause, String why) {
+        return new CoordinatorReply.Refused(
+                LogFailure.of(
+                                LogError.TRANSACTION_ABORTED,
+                                "the transaction is aborted (%s): %s".formatted(cause, why))
+                        .with("cause", cause));
+    }
+
+    private static CoordinatorReply wrongNumber(
+            CoordinatorEvent.Transact event, WriterEntry writer) {
+        String found =
+                event.number() == writer.committedCount() - 1
+                        ? ", which was committed with another request"
+                        : "";
+        return new CoordinatorReply.Refused(
+                LogFailure.of(
+                                LogError.WRONG_TRANSACTION,
+                                "expected transaction %d, found %d%s"
+                                        .formatted(writer.committedCount(), event.number(), found))
+                        .with("expected", writer.committedCount()));
+    }
+
+    /** Answers a leader about those of its open transactions that are decided (T8). */
+    public static CoordinatorReply resolve(
+            CoordinatorResultBuilder draft, CoordinatorEvent.Resolve event) {
+        List<WriterTransactionPart> decided = new ArrayList<>();
+        for (CoordinatorEvent.Resolve.Question question : event.questions()) {
+            resolve(draft, question)
+                    .ifPresent(records ->
+                            decided.add(
+                                    new WriterTransactionPart(
+                                            question.writerId(),
+                                            new TransactionPart(
+                                                    question.number(),
+                                                    question.partition(),
+                                                    records))));
+        }
+        return new CoordinatorReply.Resolved(decided);
+    }
+
+    private static Optional<ConfirmedShare> resolve(
+            CoordinatorResultBuilder draft, CoordinatorEvent.Resolve.Question question) {
+        Optional<WriterEntry> found = draft.table().writers().find(question.writerId());
+        if (found.isEmpty()) {
+            draft.forgetWriter(question.writerId()); // a former coordinator cannot commit this
+            return Optional.of(ConfirmedShare.NONE);
+        }
+        WriterEntry writer = found.get();
+        if (writer.stage().isPresent()) {
+            return Optional.of(ConfirmedShare.NONE)
+                    .filter(none ->
+                            KafkaTransactionDecisions.aborts(
+                                    draft,
+                                    question.writerId(),
+                                    new KafkaTransaction.InPartition(question.partition()),
+                                    question.ageMs()));
+        }
+        if (writer.isOpen() && question.number() >= writer.committedCount()) {
+            if (question.ageMs()
+                    <= Math.min(writer.terms().timeoutMs(), draft.limits().transactionMs())) {
+                return Optional.empty();
+            }
+            WriterLifecycleDecisions.close(draft, question.writerId(), "TIMEOUT");
+        }
+        return Optional.of(
+                writer.unmarked().stream()
+                        .filter(share ->
+                                share.number() == question.number()
+                                        && share.partition().equals(question.partition()))
+                        .map(TransactionPart::records)
+                        .findFirst()
+                        .orElse(ConfirmedShare.NONE));
+    }
+
+    public static void marked(CoordinatorResultBuilder draft, CoordinatorEvent.Marked event) {
+        Map<Long, Set<TransactionPart>> byWriter = new TreeMap<>();
+        event.shares()
+                .forEach(each ->
+                        byWriter.computeIfAbsent(each.writerId(), none -> new HashSet<>())
+                                .add(each.share()));
+        byWriter.forEach((id, shares) ->
+                draft.table()
+                        .writers()
+                        .find(id)
+                        .ifPresent(writer -> draft.put(id, writer.without(shares::contains))));
+    }
+
+    /** Drops the shares in topics that the controllers have confirmed as deleted (G10). */
+    public static void dropDeleted(CoordinatorResultBuilder draft, MetadataImage confirmed) {
+        Predicate<PartitionId> isDeleted =
+                partition -> confirmed.topic(partition.topicId()).isEmpty();
+        draft.table()
+                .writers()
+                .all()
+                .forEach((id, writer) ->
+                        draft.put(
+                                id,
+                                writer.without(share -> isDeleted.test(share.partition()))
+                                        .withoutOwed(each ->
+                                                each instanceof KafkaTransaction.InPartition in
+                                                        && isDeleted.test(in.partition()))));
+    }
+}

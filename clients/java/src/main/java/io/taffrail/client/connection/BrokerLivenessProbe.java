@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.connection;
+
+import io.grpc.CallOptions;
+import io.grpc.Status;
+import io.grpc.stub.ClientCalls;
+import io.grpc.stub.StreamObserver;
+import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.ListTopicsRequest;
+import io.taffrail.api.v1.ListTopicsResponse;
+import io.taffrail.model.HostPort;
+import java.time.Duration;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Liveness check of a broker that was silent for a while. A process that is paused or disconnected
+ * keeps its connections open and sends nothing; gRPC's own pings need half a minute to notice that.
+ */
+final class BrokerLivenessProbe implements StreamObserver<ListTopicsResponse> {
+    /** Time since a broker's last answer after which it is probed. */
+    static final Duration SILENCE = Duration.ofSeconds(1);
+
+    private static final Duration PATIENCE = Duration.ofSeconds(2);
+
+    private final BrokerChannels channels;
+    private final HostPort address;
+    private final Runnable onSilence;
+
+    private BrokerLivenessProbe(BrokerChannels channels, HostPort address, Runnable onSilence) {
+        this.channels = channels;
+        this.address = address;
+        this.onSilence = onSilence;
+    }
+
+    /**
+     * Asks a broker, unless it answered recently. Calls {@code onSilence} on gRPC's thread if no
+     * answer arrives.
+     */
+    static void ask(BrokerChannels channels, HostPort address, Runnable onSilence) {
+        if (!channels.answeredWithin(SILENCE, address)) {
+            ClientCalls.asyncUnaryCall(
+                    channels.channel(address, ConnectionPurpose.CONTROL)
+                            .newCall(
+                                    AdminServiceGrpc.getListTopicsMethod(),
+                                    CallOptions.DEFAULT.withDeadlineAfter(
+                                            PATIENCE.toNanos(), TimeUnit.NANOSECONDS)),
+                    ListTopicsRequest.newBuilder().setPageSize(1).build(),
+                    new BrokerLivenessProbe(channels, address, onSilence));
+        }
+    }
+
+    @Override
+    public void onNext(ListTopicsResponse answer) {
+        channels.answered(address);
+    }
+
+    /** Counts a refusal as an answer, because the broker is alive. */
+    @Override
+    public void onError(Throwable failure) {
+        Status.Code code = Status.fromThrowable(failure).getCode();
+        if (code == Status.Code.DEADLINE_EXCEEDED
+                || code == Status.Code.UNAVAILABLE
+                || RpcFailure.of(failure, address).isOfConnection()) {
+            onSilence.run();
+        } else {
+            channels.answered(address);
+        }
+    }
+
+    @Override
+    public void onCompleted() {
+        // the answer came with onNext
+    }
+}

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.control;
+
+import io.taffrail.api.v1.AdminServiceGrpc;
+import io.taffrail.api.v1.DecommissionBrokerRequest;
+import io.taffrail.api.v1.DecommissionBrokerResponse;
+import io.taffrail.api.v1.ReplaceDiskRequest;
+import io.taffrail.api.v1.ReplaceDiskResponse;
+import io.taffrail.api.v1.UnregisterBrokerRequest;
+import io.taffrail.client.admin.DecommissionStatus;
+import io.taffrail.client.admin.LostDisk;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.RetryingCall;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/** Admin calls about brokers that leave, for good or for another disk. */
+public final class BrokerRemovalCalls {
+    private final ClusterConnection connection;
+
+    BrokerRemovalCalls(ClusterConnection connection) {
+        this.connection = connection;
+    }
+
+    public CompletableFuture<AdminReply<DecommissionStatus>> decommission(
+            int brokerId, OptionalLong throttle) {
+        DecommissionBrokerRequest.Builder request =
+                DecommissionBrokerRequest.newBuilder().setBrokerId(brokerId);
+        throttle.ifPresent(request::setThrottleBytesPerSecond);
+        return decommission(request.build(), "cannot decommission broker " + brokerId);
+    }
+
+    /** Asks for the progress with a dry run, which does not undo a cancellation. */
+    public CompletableFuture<AdminReply<DecommissionStatus>> decommissionProgress(int brokerId) {
+        return decommission(
+                DecommissionBrokerRequest.newBuilder()
+                        .setBrokerId(brokerId)
+                        .setValidateOnly(true)
+                        .build(),
+                "cannot follow the decommissioning of broker " + brokerId);
+    }
+
+    public CompletableFuture<AdminReply<DecommissionStatus>> cancelDecommission(int brokerId) {
+        return decommission(
+                DecommissionBrokerRequest.newBuilder()
+                        .setBrokerId(brokerId)
+                        .setCancel(true)
+                        .build(),
+                "cannot cancel the decommissioning of broker " + brokerId);
+    }
+
+    private CompletableFuture<AdminReply<DecommissionStatus>> decommission(
+            DecommissionBrokerRequest request, String what) {
+        return RetryingCall.read(
+                        connection, AdminServiceGrpc.getDecommissionBrokerMethod(), request, what)
+                .thenApply(answer -> AdminReply.of(answer, BrokerRemovalCalls::status));
+    }
+
+    private static DecommissionStatus status(DecommissionBrokerResponse answer) {
+        return new DecommissionStatus(
+                ClusterDescriptionTranslator.summary(answer.getBroker()),
+                answer.getRemainingReplicaCount(),
+                answer.hasRemainingBytes()
+                        ? OptionalLong.of(answer.getRemainingBytes())
+                        : OptionalLong.empty(),
+                answer.getStuckPartitionsList().stream()
+                        .map(PartitionRefTranslator::partition)
+                        .toList(),
+                answer.hasDiskShortage()
+                        ? Optional.of(answer.getDiskShortage())
+                        : Optional.empty());
+    }
+
+    CompletableFuture<Void> unregister(int brokerId) {
+        return RetryingCall.read(
+                        connection,
+                        AdminServiceGrpc.getUnregisterBrokerMethod(),
+                        UnregisterBrokerRequest.newBuilder().setBrokerId(brokerId).build(),
+                        "cannot unregister broker " + brokerId)
+                .thenApply(answer -> null);
+    }
+
+    public CompletableFuture<AdminReply<LostDisk>> replaceDisk(int brokerId) {
+        return RetryingCall.read(
+                        connection,
+                        AdminServiceGrpc.getReplaceDiskMethod(),
+                        ReplaceDiskRequest.newBuilder().setNodeId(brokerId).build(),
+                        "cannot replace the disk of broker " + brokerId)
+                .thenApply(answer -> AdminReply.of(answer, BrokerRemovalCalls::lostDisk));
+    }
+
+    private static LostDisk lostDisk(ReplaceDiskResponse answer) {
+        return new LostDisk(
+                ClusterDescriptionTranslator.summary(answer.getBroker()),
+                answer.getReplicaCount(),
+                answer.getLeaderlessPartitionsList().stream()
+                        .map(PartitionRefTranslator::partition)
+                        .toList());
+    }
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.group;
+
+import io.taffrail.client.AssignmentListener;
+import io.taffrail.client.PartitionRef;
+import io.taffrail.model.group.GrantedPosition;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+
+/**
+ * Calls of the application's {@link AssignmentListener}, in step with the reader. For the thread
+ * that polls or closes the consumer.
+ */
+final class AssignmentNotifier {
+    private final AssignmentListener listener;
+    private final ReaderAssignment readerAssignment;
+    private final MemberPositions positions;
+    private final BooleanSupplier hasLeft;
+
+    AssignmentNotifier(
+            AssignmentListener listener,
+            ReaderAssignment readerAssignment,
+            MemberPositions positions,
+            BooleanSupplier hasLeft) {
+        this.listener = listener;
+        this.readerAssignment = readerAssignment;
+        this.positions = positions;
+        this.hasLeft = hasLeft;
+    }
+
+    /** Reads what is assigned now, and informs the application. */
+    void follow(MemberPositions.Assignment now) {
+        MemberAssignmentState.Change change = readerAssignment.follow(now);
+        try {
+            inform(change.lost(), change.revoked(), now.revoked());
+        } finally {
+            if (!readerAssignment.unannounced().isEmpty()) {
+                positions.lookAgain(); // so that no record comes before the listener's seek
+            }
+        }
+    }
+
+    private void inform(
+            Set<PartitionRef> lost,
+            Set<PartitionRef> newlyRevoked,
+            List<GrantedPosition> toRelease) {
+        try {
+            if (!lost.isEmpty()) {
+                listener.onLost(lost);
+            }
+            if (!newlyRevoked.isEmpty()) {
+                listener.onRevoked(newlyRevoked);
+            }
+        } finally {
+            positions.announced(toRelease);
+        }
+        if (!readerAssignment.unannounced().isEmpty() && !hasLeft.getAsBoolean()) {
+            listener.onAssigned(new LinkedHashSet<>(readerAssignment.unannounced()));
+            readerAssignment.announced();
+        }
+    }
+
+    /** Gives the application a chance to commit before the consumer leaves. */
+    void revokeAll() {
+        Set<PartitionRef> partitions = readerAssignment.assignedInOrder();
+        if (!partitions.isEmpty()) {
+            listener.onRevoked(partitions);
+        }
+    }
+}

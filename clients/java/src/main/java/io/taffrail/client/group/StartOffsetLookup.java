@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.group;
+
+import io.taffrail.client.Admin;
+import io.taffrail.client.PartitionRef;
+import io.taffrail.client.StartFrom;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.admin.ListedOffset;
+import io.taffrail.client.admin.OffsetSpec;
+import io.taffrail.client.connection.BlockingWaits;
+import io.taffrail.model.LogError;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Objects;
+import java.util.OptionalLong;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Lookup of the offset to which a start leads. A group needs the offset itself, because it commits
+ * it.
+ */
+final class StartOffsetLookup {
+    private final Admin admin;
+    private final PartitionRef partition;
+
+    StartOffsetLookup(Admin admin, PartitionRef partition) {
+        this.admin = admin;
+        this.partition = partition;
+    }
+
+    /** Returns the start as an offset. Waits for a broker's answer, except if it is one. */
+    StartFrom.AtOffset find(StartFrom start) {
+        Objects.requireNonNull(start, "start");
+        if (start instanceof StartFrom.AtOffset at) {
+            return at;
+        }
+        if (start instanceof StartFrom.AtTimestamp time) {
+            ListedOffset end = ask(OffsetSpec.stable()); // first, so that no new record is skipped
+            ListedOffset found = ask(OffsetSpec.timestampMs(time.timestampMs()));
+            return start(found.offset().isPresent() ? found : end);
+        }
+        if (start instanceof StartFrom.LastRecords last) {
+            long earliest = ask(OffsetSpec.earliest()).offset().orElseThrow();
+            long latest = ask(OffsetSpec.stable()).offset().orElseThrow();
+            return (StartFrom.AtOffset) StartFrom.offset(Math.max(earliest, latest - last.count()));
+        }
+        return start(
+                ask(
+                        start instanceof StartFrom.Earliest
+                                ? OffsetSpec.earliest()
+                                : OffsetSpec.stable()));
+    }
+
+    /**
+     * Fails beyond the end of the log, where the group would commit records that do not exist yet.
+     */
+    void requireInLog(long offset) {
+        requireUpTo(ask(OffsetSpec.latest()).offset().orElseThrow(), offset);
+    }
+
+    /** Fails as {@link #requireInLog} does, and also if no broker names the end in time. */
+    void checkInLog(long offset, Duration patience) {
+        CompletableFuture<OptionalLong> asked =
+                admin.listOffsets(Map.of(partition, OffsetSpec.latest()))
+                        .handle((found, failure) ->
+                                failure == null
+                                        ? found.get(partition).offset()
+                                        : OptionalLong.empty());
+        BlockingWaits.awaitDone(asked, patience);
+        requireUpTo(
+                asked.getNow(OptionalLong.empty())
+                        .orElseThrow(() ->
+                                TaffrailException.of(
+                                        LogError.LEADER_UNKNOWN,
+                                        "%s: cannot seek to offset %d, because no broker has named the end of the log; try again"
+                                                .formatted(partition, offset))),
+                offset);
+    }
+
+    private void requireUpTo(long end, long offset) {
+        if (offset > end) {
+            throw TaffrailException.of(
+                    LogError.OFFSET_OUT_OF_RANGE,
+                    "cannot start %s at offset %d, because it ends at %d; was the topic created again?"
+                            .formatted(partition, offset, end));
+        }
+    }
+
+    private ListedOffset ask(OffsetSpec spec) {
+        ListedOffset found =
+                BlockingWaits.await(admin.listOffsets(Map.of(partition, spec))).get(partition);
+        if (found.error().isPresent()) {
+            throw found.error().get();
+        }
+        return found;
+    }
+
+    private static StartFrom.AtOffset start(ListedOffset found) {
+        return new StartFrom.AtOffset(found.offset().orElseThrow(), found.leaderEpoch());
+    }
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.process;
+
+import io.taffrail.client.ConsumerRecord;
+import java.util.List;
+
+/**
+ * Copies of keys and values, because a handler that fails may have changed them in place. For one
+ * thread.
+ */
+final class RecordBytesSnapshot {
+    private final List<ConsumerRecord> records;
+    private final byte[][] copies; // key and value of each record
+
+    RecordBytesSnapshot(List<ConsumerRecord> records) {
+        this.records = records;
+        this.copies = new byte[2 * records.size()][];
+        for (int n = 0; n < copies.length; n++) {
+            copies[n] = original(n) == null ? null : original(n).clone();
+        }
+    }
+
+    private byte[] original(int n) {
+        ConsumerRecord record = records.get(n / 2);
+        return n % 2 == 0 ? record.key() : record.value();
+    }
+
+    void restore() {
+        for (int n = 0; n < copies.length; n++) {
+            if (copies[n] != null) {
+                System.arraycopy(copies[n], 0, original(n), 0, copies[n].length);
+            }
+        }
+    }
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.produce;
+
+import io.taffrail.client.ProducerSettings;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.BrokerChannels;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.KnownTopic;
+import io.taffrail.model.Clock;
+import io.taffrail.model.LogError;
+import java.time.Duration;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.TimeoutException;
+
+/** Waits of a producer's callers for the metadata of a topic. Thread-safe. */
+final class TopicMetadataWait {
+    private static final long OUTAGE_CHECK_NANOS = Duration.ofMillis(100).toNanos();
+
+    private final ProducerSettings settings;
+    private final ClusterConnection connection;
+    private final Clock clock;
+
+    TopicMetadataWait(ProducerSettings settings, ClusterConnection connection, Clock clock) {
+        this.settings = settings;
+        this.connection = connection;
+        this.clock = clock;
+    }
+
+    KnownTopic require(String name) {
+        return find(name, false).orElseThrow();
+    }
+
+    /**
+     * Returns a topic's metadata.
+     *
+     * @param mayBuffer whether to return empty instead of waiting for the end of an outage
+     */
+    Optional<KnownTopic> find(String name, boolean mayBuffer) {
+        Optional<KnownTopic> known = connection.metadata().known(name);
+        return known.isPresent() || (mayBuffer && isOutage()) ? known : awaitTopic(name, mayBuffer);
+    }
+
+    /**
+     * Returns false for a client that has never had an answer, because its address may be wrong.
+     */
+    private boolean isOutage() {
+        BrokerChannels channels = connection.channels();
+        return channels.wasAnswered()
+                ? channels.outageLog().failure().isPresent()
+                : !connection.settings().waitForBroker();
+    }
+
+    /** Waits for a topic's metadata, and meanwhile for the renewal of an expired token. */
+    private Optional<KnownTopic> awaitTopic(String name, boolean mayBuffer) {
+        long deadlineNanos = clock.nanoTime() + settings.maxBlock().toNanos();
+        Optional<TaffrailException> expired = Optional.empty();
+        while (true) {
+            try {
+                return awaitTopic(name, mayBuffer, deadlineNanos);
+            } catch (TaffrailException e) {
+                if (mayBuffer && e.retriable() && isOutage()) {
+                    return Optional.empty();
+                }
+                if (!e.is(LogError.BAD_CREDENTIALS) || !e.retriable()) {
+                    throw e.getCause() instanceof TimeoutException ? expired.orElse(e) : e;
+                }
+                expired = Optional.of(e);
+            }
+        }
+    }
+
+    private Optional<KnownTopic> awaitTopic(String name, boolean mayBuffer, long deadlineNanos) {
+        CompletableFuture<KnownTopic> found = connection.metadata().topic(name);
+        try {
+            while (mayBuffer && deadlineNanos - clock.nanoTime() > OUTAGE_CHECK_NANOS) {
+                try {
+                    return Optional.of(found.get(OUTAGE_CHECK_NANOS, TimeUnit.NANOSECONDS));
+                } catch (TimeoutException e) {
+                    if (isOutage()) {
+                        return Optional.empty();
+                    }
+                }
+            }
+            return Optional.of(found.get(deadlineNanos - clock.nanoTime(), TimeUnit.NANOSECONDS));
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof TaffrailException refused) {
+                throw refused;
+            }
+            throw new IllegalStateException(e.getCause());
+        } catch (TimeoutException e) {
+            throw new TaffrailException(
+                    "received no metadata of topic '"
+                            + name
+                            + "' within "
+                            + settings.maxBlock().toMillis()
+                            + " ms",
+                    null,
+                    "DEADLINE_EXCEEDED",
+                    Map.of(),
+                    true,
+                    e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new TaffrailException(
+                    "interrupted while waiting for the metadata of topic '" + name + "'",
+                    null,
+                    "CANCELLED",
+                    Map.of(),
+                    true,
+                    e);
+        }
+    }
+}

@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.work;
+
+import io.taffrail.api.v1.QueueServiceGrpc;
+import io.taffrail.api.v1.RefusedOutcome;
+import io.taffrail.api.v1.SettleRequest;
+import io.taffrail.api.v1.SettleResponse;
+import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.ClusterConnection;
+import io.taffrail.client.connection.HealthLog;
+import io.taffrail.client.connection.OutputBarrier;
+import io.taffrail.client.connection.RetryingCall;
+import io.taffrail.model.Futures;
+import java.time.Duration;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+
+/**
+ * Sender of a worker's outcomes. It makes one call at a time, with all outcomes that wait, and
+ * repeats it through an outage. Thread-safe.
+ */
+final class TaskOutcomeSender {
+    private static final Duration PAUSE = Duration.ofMillis(500);
+
+    private final ClusterConnection connection;
+    private final String queue;
+    private final OutputBarrier.Watch outputs;
+    private final Consumer<TaffrailException> onFailure;
+    private SettleRequest.Builder waiting = SettleRequest.newBuilder();
+    private CompletableFuture<Void> stored = CompletableFuture.completedFuture(null);
+    private boolean isLast;
+    private volatile Optional<TaffrailException> loss = Optional.empty();
+
+    /**
+     * @param onFailure receives the reason why outcomes are given up
+     */
+    TaskOutcomeSender(
+            ClusterConnection connection, String queue, Consumer<TaffrailException> onFailure) {
+        this.connection = connection;
+        this.queue = queue;
+        this.outputs = connection.outputs().newWatch();
+        this.onFailure = onFailure;
+    }
+
+    synchronized void add(SettleRequest outcome) {
+        waiting.mergeFrom(outcome);
+        if (stored.isDone()) {
+            stored = new CompletableFuture<>();
+            sendWaiting();
+        }
+    }
+
+    /** Ends the repeating after one more request timeout. Completes when no outcome waits. */
+    synchronized CompletableFuture<Void> finish() {
+        isLast = true;
+        return stored;
+    }
+
+    /** Returns the failure of an output because of which finished tasks were released. */
+    Optional<TaffrailException> loss() {
+        return loss;
+    }
+
+    private synchronized SettleRequest takeWaiting() {
+        SettleRequest request = waiting.build();
+        waiting = SettleRequest.newBuilder();
+        return request;
+    }
+
+    private synchronized void sendWaiting() {
+        SettleRequest request = takeWaiting();
+        if (request.equals(SettleRequest.getDefaultInstance())) {
+            stored.complete(null);
+        } else {
+            sendAfterOutputs(request.toBuilder().setQueue(queue).build());
+        }
+    }
+
+    private void sendAfterOutputs(SettleRequest request) {
+        if (request.getDoneCount() == 0) {
+            send(request);
+            return;
+        }
+        var _ =
+                outputs.settled()
+                        .thenAccept(found ->
+                                send(found.map(why -> fail(request, why)).orElse(request)));
+    }
+
+    /** Ends the worker. Returns its outcomes, with the finished tasks released instead. */
+    private SettleRequest fail(SettleRequest request, TaffrailException why) {
+        loss = Optional.of(why);
+        onFailure.accept(why);
+        SettleRequest.Builder all = request.toBuilder().mergeFrom(takeWaiting());
+        return all.addAllRelease(all.getDoneList()).clearDone().build();
+    }
+
+    private void send(SettleRequest request) {
+        var _ =
+                RetryingCall.readImpatiently(
+                                TaskStream.SILENCE,
+                                connection,
+                                QueueServiceGrpc.getSettleMethod(),
+                                request,
+                                "cannot report the outcomes of tasks of queue "
+                                        + queue
+                                        + ", so these may run again")
+                        .whenComplete((response, thrown) -> {
+                            if (thrown == null) {
+                                warnOfRefusals(request, response);
+                                sendWaiting();
+                            } else {
+                                onFailed(request, (TaffrailException) Futures.causeOf(thrown));
+                            }
+                        });
+    }
+
+    private void onFailed(SettleRequest request, TaffrailException why) {
+        boolean hasResults =
+                request.getDoneCount() + request.getRetryCount() + request.getRejectCount() > 0;
+        synchronized (this) {
+            if (why.retriable() && !isLast) {
+                connection.later(PAUSE, () -> send(request));
+                return;
+            }
+        }
+        if (hasResults) {
+            loss = loss.or(() -> Optional.of(why));
+            onFailure.accept(why);
+        }
+        sendWaiting();
+    }
+
+    private void warnOfRefusals(SettleRequest request, SettleResponse response) {
+        List<RefusedOutcome> late =
+                response.getRefusedList().stream()
+                        .filter(each -> !request.getReleaseList().contains(each.getId()))
+                        .toList();
+        if (!late.isEmpty()) {
+            HealthLog.LOG.warn(
+                    "queue {}: lost {} tasks, whose records may run twice: {}",
+                    queue,
+                    late.size(),
+                    late.get(0).getCause());
+        }
+    }
+}

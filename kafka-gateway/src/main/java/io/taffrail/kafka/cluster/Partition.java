@@ -1,5 +1,0 @@
-// SPDX-License-Identifier: Apache-2.0
-package io.taffrail.kafka.cluster;
-
-/** Partition of a topic, by name. */
-public record Partition(String topic, int number) {}

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.coordinator;
+
+import io.taffrail.api.v1.WatchTopicsResponse;
+
+/** Source of the brokers that Kafka's clients see. Thread-safe. */
+public interface GatewayPeers {
+    KafkaBrokerTopology.Node self();
+
+    KafkaBrokerTopology topology(WatchTopicsResponse cluster);
+
+    /** Returns whether their ids are those of the cluster's brokers. */
+    boolean areBrokers();
+}

@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.group;
+
+import java.util.List;
+
+/** State of a group of the classic protocol at one moment. */
+public record ClassicGroupView(
+        ClassicGroup.State state,
+        int generation,
+        String leaderId,
+        String protocolType,
+        String protocol,
+        List<ClassicMemberView> members)
+        implements KafkaGroupMembership.View {
+    @Override
+    public List<KafkaMemberIdentity> identities() {
+        return members.stream().map(ClassicMemberView::identity).toList();
+    }
+
+    @Override
+    public int longestSessionMs() {
+        return members.stream()
+                .mapToInt(member -> member.terms().sessionTimeoutMs())
+                .max()
+                .orElse(0);
+    }
+}

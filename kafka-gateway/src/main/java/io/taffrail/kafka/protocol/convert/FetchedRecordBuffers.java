@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol.convert;
+
+import java.nio.ByteBuffer;
+import java.util.List;
+import org.apache.kafka.common.protocol.ByteBufferAccessor;
+import org.apache.kafka.common.record.internal.BaseRecords;
+import org.apache.kafka.common.record.internal.RecordsSend;
+
+/** Batches of one partition in several buffers, which are copied only into the response. */
+public record FetchedRecordBuffers(List<ByteBuffer> buffers) implements BaseRecords {
+    public static final FetchedRecordBuffers NONE = new FetchedRecordBuffers(List.of());
+
+    /** Returns a writer of responses that can write such records. */
+    public static ByteBufferAccessor writerTo(ByteBuffer target) {
+        return new ByteBufferAccessor(target) {
+            @Override
+            public void writeRecords(BaseRecords records) {
+                ((FetchedRecordBuffers) records).buffers.forEach(this::writeByteBuffer);
+            }
+        };
+    }
+
+    @Override
+    public int sizeInBytes() {
+        return buffers.stream().mapToInt(ByteBuffer::remaining).sum();
+    }
+
+    @Override
+    public RecordsSend<FetchedRecordBuffers> toSend() {
+        throw new UnsupportedOperationException("only Kafka's own network layer calls this");
+    }
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol.session;
+
+import java.time.Duration;
+import java.util.Optional;
+import org.apache.kafka.common.message.ProduceRequestData;
+import org.apache.kafka.common.message.ProduceRequestData.PartitionProduceData;
+import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
+import org.apache.kafka.common.record.internal.MemoryRecords;
+
+/**
+ * Predicts when a producer without idempotence will send a request again. Storing the first copy
+ * after that time would store its records twice.
+ */
+final class ProduceRetryDeadline {
+    /** Position of the producer id in a batch of Kafka's format 2. */
+    private static final int PRODUCER_ID_POSITION = 43;
+
+    private ProduceRetryDeadline() {}
+
+    /** Returns the timeout of a request whose repetition the cluster would not recognise. */
+    static Optional<Duration> after(ProduceRequestData request) {
+        if (request.acks() == 0 || request.timeoutMs() <= 0) {
+            return Optional.empty();
+        }
+        for (TopicProduceData topic : request.topicData()) {
+            for (PartitionProduceData data : topic.partitionData()) {
+                if (data.records() instanceof MemoryRecords sent && lacksProducerId(sent)) {
+                    return Optional.of(Duration.ofMillis(request.timeoutMs()));
+                }
+            }
+        }
+        return Optional.empty();
+    }
+
+    /** Reads the bytes itself, because Kafka's parser throws at a batch that is damaged. */
+    private static boolean lacksProducerId(MemoryRecords records) {
+        return records.sizeInBytes() >= PRODUCER_ID_POSITION + Long.BYTES
+                && records.buffer().slice().getLong(PRODUCER_ID_POSITION) < 0;
+    }
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.protocol.session;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.apache.kafka.common.protocol.ApiKeys;
+import org.apache.kafka.common.protocol.ApiMessage;
+import org.apache.kafka.common.protocol.Readable;
+
+/**
+ * Advertised request, with the versions that are tested. Versions that name topics only by their
+ * ids are left out.
+ */
+public record SupportedKafkaApi<Q extends ApiMessage>(
+        ApiKeys key,
+        int lastVersion,
+        BiFunction<Readable, Short, Q> reader,
+        BiFunction<Q, KafkaCall, CompletableFuture<? extends ApiMessage>> handler) {
+
+    boolean supports(short version) {
+        return version >= key.oldestVersion() && version <= lastVersion;
+    }
+
+    /** Request, with the step that carries it out. */
+    record Parsed(
+            ApiMessage request,
+            Function<KafkaCall, CompletableFuture<? extends ApiMessage>> work) {}
+
+    Parsed read(Readable bytes, short version) {
+        Q request = reader.apply(bytes, version);
+        return new Parsed(request, call -> handler.apply(request, call));
+    }
+}

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.kafka.server;
+
+import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
+import java.time.Duration;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Meaning of the frames of one connection. For the connection's thread. An exception ends the
+ * connection.
+ */
+public interface KafkaRequestProcessor {
+
+    /** Parsed request. */
+    interface Exchange {
+        /**
+         * Returns whether it may begin while earlier requests for which this is true are in
+         * progress.
+         */
+        boolean isPipelined();
+
+        /** Returns whether the client expects no response, and so would never send it again. */
+        boolean isSilent();
+
+        /** Returns whether it is a write whose response will have less than 64 KiB. */
+        boolean hasShortResponse();
+
+        /**
+         * Returns the time after which the client may send it again, if it is a write that would
+         * then be stored twice.
+         */
+        Optional<Duration> repeatedAfter();
+
+        /** Carries it out. Completes on any thread. */
+        CompletableFuture<Response> start();
+
+        /**
+         * Releases its memory. Called once, after the response is sent or the connection has ended.
+         */
+        void finish();
+    }
+
+    /** Result of a request. */
+    interface Response {
+        /**
+         * Returns the frame with its size, or empty if the client expects none.
+         *
+         * @param hasBacklog whether a further request has begun to arrive
+         */
+        Optional<ByteBuf> encode(boolean hasBacklog);
+
+        /** Returns the time after {@link #encode} in which the connection reads no request. */
+        int pauseMs();
+
+        /** Returns whether the connection ends after it. */
+        boolean isLast();
+    }
+
+    /**
+     * Returns the size of the largest request that is allowed now, when one of this size begins.
+     */
+    int maxRequestBytes(int wantedBytes);
+
+    /** Returns whether a request may be read before the pipelined ones in progress are answered. */
+    boolean readsAhead();
+
+    /** Event in the channel's pipeline that ends the connection after the writes in progress. */
+    record Dismissal(String why) {}
+
+    Exchange parse(ByteBuffer frame);
+
+    /** Called about every five seconds. */
+    void tick();
+
+    void close();
+}

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.model;
+
+import java.util.Optional;
+import java.util.OptionalLong;
+
+/**
+ * Open share of a staged writer, as a leader or a group's coordinator has seen it (K4). A marker
+ * ends only that share, and only in that epoch.
+ *
+ * @param first its first offset, or the grant of its positions; empty if there was none
+ */
+public record ReportedTransactionPart(int leaderEpoch, OptionalLong first) {
+    /** Returns why somebody in another epoch takes no marker for it. */
+    public Optional<LogFailure> refusalIn(int presentEpoch) {
+        return presentEpoch == leaderEpoch
+                ? Optional.empty()
+                : Optional.of(
+                        LogFailure.of(
+                                LogError.STALE_EPOCH,
+                                "the share was reported in leader epoch %d, but this is %d"
+                                        .formatted(leaderEpoch, presentEpoch)));
+    }
+}

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.model.tier;
+
+/**
+ * What decides how long a recovery point is kept (B18).
+ *
+ * @param retentionMs the retention that the brokers had when it was taken
+ * @param runMs time for which the cluster had run then. Only differences between points count, and
+ *     a point without terms before it counts as 0
+ * @param isRequested whether a client has asked for the point, which is then not thinned out
+ */
+public record RecoveryPointRetentionTerms(long retentionMs, long runMs, boolean isRequested) {}

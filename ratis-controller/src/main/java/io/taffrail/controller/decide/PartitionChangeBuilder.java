@@ -1,0 +1,432 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.controller.decide;
+
+import io.taffrail.controller.decide.LeaderElection.Winner;
+import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.cluster.PossibleLoss;
+import io.taffrail.model.cluster.ReplicaEntry;
+import io.taffrail.model.cluster.ReplicaFault;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.OptionalInt;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.UnaryOperator;
+
+/**
+ * Change of one partition in preparation. A member that leaves the ISR joins the ELR if the ISR is
+ * then below the effective min ISR. The ELR is cleared once the ISR reaches the min ISR again
+ * (KIP-966). This is safe because the high watermark does not advance in between (I3). {@link
+ * #settle} runs the election and increments the epochs.
+ */
+final class PartitionChangeBuilder {
+    private final PartitionEntry from;
+    private final TopicElectionSettings rules;
+    private final int featureLevel;
+    private final Set<Integer> isr;
+    private final Set<Integer> withoutClaim = new TreeSet<>();
+    private List<ReplicaEntry> replicas;
+    private List<Integer> adding;
+    private List<Integer> removing;
+    private List<Integer> handTo = List.of();
+    private boolean recovering;
+    private boolean bumpAnyway;
+    private boolean electedUncleanly;
+    private boolean byOperator;
+    private boolean salvages;
+    private Optional<PossibleLoss> loss;
+    private Optional<Winner> chosen = Optional.empty();
+
+    PartitionChangeBuilder(PartitionEntry from, TopicElectionSettings rules, int featureLevel) {
+        this.from = from;
+        this.rules = rules;
+        this.isr = new LinkedHashSet<>(from.isr());
+        this.replicas = from.replicas();
+        this.adding = from.adding();
+        this.removing = from.removing();
+        this.recovering = from.recovering();
+        this.featureLevel = featureLevel;
+        this.loss = from.loss();
+    }
+
+    /** Removes a broker from the ISR. It joins the ELR by the usual rule. */
+    void leaveIsr(int brokerId) {
+        isr.remove(brokerId);
+    }
+
+    /** Removes a broker from ISR and ELR, because it may lack committed records. */
+    void dropClaim(int brokerId) {
+        isr.remove(brokerId);
+        withoutClaim.add(brokerId);
+    }
+
+    void proposeIsr(Collection<Integer> members) {
+        isr.clear();
+        isr.addAll(members);
+    }
+
+    void recovered() {
+        recovering = false;
+    }
+
+    /** Increments the partition epoch even if nothing else changes. */
+    void bumpAnyway() {
+        bumpAnyway = true;
+    }
+
+    /**
+     * Starts a move to these replicas, or replaces the move in progress (P11). Replicas that the
+     * partition already has stay unchanged.
+     */
+    void moveTo(List<ReplicaEntry> target) {
+        List<Integer> ids = target.stream().map(ReplicaEntry::brokerId).toList();
+        drop(adding.stream().filter(id -> !ids.contains(id)).toList());
+        List<ReplicaEntry> leaving =
+                replicas.stream().filter(replica -> !ids.contains(replica.brokerId())).toList();
+        adding =
+                ids.stream()
+                        .filter(id -> from.adding().contains(id) || from.replicaOn(id).isEmpty())
+                        .toList();
+        removing = leaving.stream().map(ReplicaEntry::brokerId).toList();
+        replicas = new ArrayList<>(target);
+        replicas.addAll(leaving);
+    }
+
+    /**
+     * Cancels the move and removes the replicas that it added.
+     *
+     * @param formerOrder brokers before the move; if empty, the replicas keep their present order
+     */
+    void cancelMove(List<Integer> formerOrder) {
+        drop(adding);
+        replicas =
+                replicas.stream()
+                        .sorted(
+                                Comparator.comparingInt(
+                                        each -> formerOrder.indexOf(each.brokerId())))
+                        .toList();
+        adding = List.of();
+        removing = List.of();
+    }
+
+    private void drop(List<Integer> brokerIds) {
+        replicas =
+                replicas.stream()
+                        .filter(replica -> !brokerIds.contains(replica.brokerId()))
+                        .toList();
+        brokerIds.forEach(this::dropClaim);
+    }
+
+    /**
+     * Completes the move once enough target replicas are in sync (P11). The election follows. The
+     * move continues while the leader recovers from an unclean election, because the leaving
+     * replicas may have records that the leader lacks.
+     */
+    private void completeMove() {
+        if (isTargetReady() && !recovering) {
+            drop(removing);
+            adding = List.of();
+            removing = List.of();
+        }
+    }
+
+    /**
+     * Returns whether the target can do without the leaving replicas. With broker 3 dead, a move
+     * from 1,2,3 to 4,2,3 ends when 4 is in sync: two replicas were in sync before it, and two are
+     * after it. A move that lowers the number of replicas has no such guarantee, so it waits for
+     * all.
+     */
+    private boolean isTargetReady() {
+        List<Integer> target =
+                replicas.stream()
+                        .map(ReplicaEntry::brokerId)
+                        .filter(id -> !removing.contains(id))
+                        .toList();
+        long inSync = target.stream().filter(isr::contains).count();
+        return inSync == target.size()
+                || (featureLevel >= FeatureLevel.ENDING_MOVES
+                        && adding.size() >= removing.size()
+                        && isr.containsAll(adding)
+                        && inSync >= rules.effectiveMinIsr(target.size()));
+    }
+
+    /** Replaces the broker's replica by one on another disk. */
+    void replace(ReplicaEntry replica) {
+        editReplica(replica.brokerId(), before -> replica);
+    }
+
+    /**
+     * Makes {@code brokerId} the leader and only ISR member, because an operator chose it. Ignores
+     * which records other replicas have.
+     */
+    void choose(int brokerId) {
+        dropAllClaims();
+        byOperator();
+        chosen = Optional.of(Winner.unclean(brokerId));
+    }
+
+    /** Leaves an unclean election without a mark, because an operator asked for it. */
+    void byOperator() {
+        byOperator = true;
+    }
+
+    /** Marks the partition until an operator accepts the loss (I10). */
+    void mayHaveLost(PossibleLoss found) {
+        if (featureLevel >= FeatureLevel.LOSSES) {
+            loss = Optional.of(loss.map(found::and).orElse(found));
+        }
+    }
+
+    /**
+     * Removes the mark. A damaged leader gets a new epoch, in which it removes its damage (P19).
+     */
+    void acceptLoss() {
+        byOperator();
+        salvages = true;
+        loss = Optional.empty();
+        if (from.hasDamagedLeader()) {
+            choose(from.leader().getAsInt());
+        }
+    }
+
+    /** Removes all replicas from ISR and ELR. */
+    private void dropAllClaims() {
+        replicas.forEach(replica -> dropClaim(replica.brokerId()));
+    }
+
+    /**
+     * Makes {@code heir} the leader and only ISR member, because it has committed records that the
+     * leader {@code suspect} lacks (I6). The other replicas were compared only with the old
+     * leader's log, so they have to follow the new one before they rejoin the ISR.
+     */
+    void succeed(int suspect, int heir) {
+        if (!from.isr().contains(heir) && !from.elr().contains(heir)) {
+            mayHaveLost(new PossibleLoss(PossibleLoss.Cause.UNCLEAN_ELECTION));
+        }
+        dropAllClaims();
+        withoutClaim.remove(heir);
+        isr.add(heir);
+        fault(suspect, ReplicaFault.SUSPECT);
+    }
+
+    /**
+     * Makes the election prefer the first of these brokers that is in the ISR and may lead (P9).
+     */
+    void handTo(List<Integer> brokerIds) {
+        handTo = brokerIds;
+    }
+
+    void fault(int brokerId, ReplicaFault fault) {
+        editReplica(brokerId, replica -> with(replica, replica.flushProven(), fault));
+    }
+
+    void flushProven(int brokerId, boolean proven) {
+        editReplica(brokerId, replica -> with(replica, proven, replica.fault()));
+    }
+
+    private static ReplicaEntry with(ReplicaEntry replica, boolean proven, ReplicaFault fault) {
+        return new ReplicaEntry(
+                replica.brokerId(), replica.directoryId(), proven, fault, replica.placedIndex());
+    }
+
+    private void editReplica(int brokerId, UnaryOperator<ReplicaEntry> edit) {
+        replicas =
+                replicas.stream()
+                        .map(replica ->
+                                replica.brokerId() == brokerId ? edit.apply(replica) : replica)
+                        .toList();
+    }
+
+    /** Runs the election and returns the changed partition, or empty if nothing changed. */
+    Optional<PartitionEntry> settle(ReplicaEligibility eligibility, ControllerOnlyState ledger) {
+        dropFaultyClaims();
+        completeMove();
+        List<Integer> elr = elr(isr);
+        PartitionEntry leaderless = with(OptionalInt.empty(), isr, elr, lastKnown(elr), recovering);
+        Optional<Winner> winner =
+                chosen.or(() ->
+                        new LeaderElection(leaderless, rules, eligibility, ledger)
+                                .elect(favoured()));
+        if (chosen.isPresent() || !leader(winner).equals(from.leader())) {
+            forgetContradictions();
+        }
+        PartitionEntry to =
+                winner.isPresent()
+                        ? led(winner.get())
+                        : with(OptionalInt.empty(), isr, elr, lastKnown(elr), recovering);
+        return to.equals(from) && !bumpAnyway ? Optional.empty() : Optional.of(bumped(to));
+    }
+
+    private static OptionalInt leader(Optional<Winner> winner) {
+        return winner.isPresent() ? OptionalInt.of(winner.get().brokerId()) : OptionalInt.empty();
+    }
+
+    /**
+     * Clears the reports against the previous leader. A replica that contradicts the next leader
+     * reports again.
+     */
+    private void forgetContradictions() {
+        for (ReplicaEntry replica : replicas) {
+            if (replica.fault() == ReplicaFault.CONTRADICTS) {
+                fault(replica.brokerId(), ReplicaFault.NONE);
+            }
+        }
+    }
+
+    /** Removes faulty replicas from ISR and ELR, unless all members are faulty (P19, I10). */
+    private void dropFaultyClaims() {
+        List<ReplicaEntry> claimants =
+                replicas.stream()
+                        .filter(replica -> isr.contains(replica.brokerId()) || isInElr(replica))
+                        .toList();
+        if (!claimants.stream().allMatch(replica -> replica.fault().mayLackRecords())) {
+            claimants.stream()
+                    .filter(replica -> replica.fault().mayLackRecords())
+                    .forEach(replica -> dropClaim(replica.brokerId()));
+        }
+    }
+
+    private boolean isInElr(ReplicaEntry replica) {
+        return from.elr().contains(replica.brokerId())
+                && !withoutClaim.contains(replica.brokerId());
+    }
+
+    /**
+     * Returns the preferred candidates. The present leader is the last of them, so it stays if no
+     * heir may lead.
+     */
+    private List<Integer> favoured() {
+        List<Integer> favoured = new ArrayList<>(handTo);
+        from.leader().ifPresent(favoured::add);
+        return favoured;
+    }
+
+    private PartitionEntry led(Winner winner) {
+        OptionalInt leader = OptionalInt.of(winner.brokerId());
+        if (winner.fromIsr()) {
+            return with(leader, isr, elr(isr), List.of(), recovering);
+        }
+        List<Integer> alone = List.of(winner.brokerId());
+        if (winner.loss().isEmpty()) {
+            proposeIsr(alone);
+            completeMove();
+            return with(leader, isr, elr(isr), List.of(), recovering);
+        }
+        fault(winner.brokerId(), ReplicaFault.NONE); // its log defines the partition from now on
+        electedUncleanly = true;
+        if (!byOperator) {
+            mayHaveLost(winner.loss().get());
+        }
+        return with(leader, alone, List.of(), List.of(), true);
+    }
+
+    /**
+     * Returns the ELR that belongs to an ISR of {@code members}. A change of the min ISR or of the
+     * assignment keeps the ELR while the ISR is below the min ISR before and after the change,
+     * because nothing was committed that the ELR lacks (P8).
+     */
+    private List<Integer> elr(Collection<Integer> members) {
+        if (members.size() >= minIsr()) {
+            return List.of();
+        }
+        Set<Integer> complete = new LinkedHashSet<>(from.elr());
+        complete.addAll(from.isr());
+        complete.removeAll(members);
+        complete.removeAll(withoutClaim);
+        return List.copyOf(complete);
+    }
+
+    /**
+     * Returns the effective min ISR (P8). During a move the lower of the old and the new replica
+     * count applies, so that writes do not wait for unfinished copies.
+     */
+    private int minIsr() {
+        int shallBe = replicas.size() - removing.size();
+        int were = replicas.size() - adding.size();
+        return rules.effectiveMinIsr(Math.min(shallBe, were));
+    }
+
+    /**
+     * Returns the last known members if ISR and ELR are empty. The last member to leave comes
+     * first, because it led or was in sync with the leader.
+     */
+    private List<ReplicaEntry> lastKnown(List<Integer> elr) {
+        if (!isr.isEmpty() || !elr.isEmpty()) {
+            return List.of();
+        }
+        if (!from.lastKnown().isEmpty()) {
+            return from.lastKnown(); // keeps the disks that they were on
+        }
+        List<Integer> members = new ArrayList<>();
+        from.leader().ifPresent(members::add);
+        addLastFirst(from.isr(), members);
+        addLastFirst(from.elr(), members);
+        return members.stream()
+                .distinct()
+                .flatMap(id -> replicas.stream().filter(replica -> replica.brokerId() == id))
+                .toList();
+    }
+
+    private static void addLastFirst(List<Integer> ids, List<Integer> to) {
+        List<Integer> reversed = new ArrayList<>(ids);
+        Collections.reverse(reversed);
+        to.addAll(reversed);
+    }
+
+    private PartitionEntry with(
+            OptionalInt leader,
+            Collection<Integer> members,
+            List<Integer> elr,
+            List<ReplicaEntry> lastKnown,
+            boolean recoveringNow) {
+        return new PartitionEntry(
+                from.topicId(),
+                from.partition(),
+                replicas,
+                leader,
+                from.leaderEpoch(),
+                from.partitionEpoch(),
+                List.copyOf(members),
+                elr,
+                lastKnown,
+                minIsr(),
+                recoveringNow,
+                adding,
+                removing,
+                from.uncleanEpoch(),
+                loss,
+                from.salvageEpoch());
+    }
+
+    private PartitionEntry bumped(PartitionEntry to) {
+        boolean leaderChanged = !to.leader().equals(from.leader());
+        boolean salvaged =
+                salvages
+                        && electedUncleanly
+                        && from.hasFault(to.leader().getAsInt(), ReplicaFault.CORRUPT);
+        int leaderEpoch = from.leaderEpoch() + (leaderChanged || salvaged ? 1 : 0);
+        return new PartitionEntry(
+                to.topicId(),
+                to.partition(),
+                to.replicas(),
+                to.leader(),
+                leaderEpoch,
+                from.partitionEpoch() + 1,
+                to.isr(),
+                to.elr(),
+                to.lastKnown(),
+                to.effectiveMinIsr(),
+                to.recovering(),
+                to.adding(),
+                to.removing(),
+                electedUncleanly ? leaderEpoch : from.uncleanEpoch(),
+                loss,
+                salvaged ? leaderEpoch : from.salvageEpoch());
+    }
+}

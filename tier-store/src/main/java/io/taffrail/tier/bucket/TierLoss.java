@@ -1,0 +1,10 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.tier.bucket;
+
+/**
+ * Difference between what was uploaded of a partition and what the store has.
+ *
+ * @param offsets number of offsets that are known to be lost. Without a manifest there may be more
+ * @param message cause, and what a restore would give
+ */
+public record TierLoss(long offsets, String message) {}
