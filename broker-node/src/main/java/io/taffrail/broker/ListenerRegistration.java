@@ -2,8 +2,8 @@
 package io.taffrail.broker;
 
 /**
- * Subscription that ends when it is closed. A call of the listener that has begun may still finish.
- * May be closed twice.
+ * Represents a registered listener, which is removed when this object is closed. A call of the
+ * listener that has already begun may still finish. It may be closed twice.
  */
 @FunctionalInterface
 public interface ListenerRegistration extends AutoCloseable {

@@ -10,7 +10,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
-/** Factory for clients of the cluster that {@code --bootstrap} names. */
+/**
+ * Creates the clients with which commands reach the cluster, from {@code --bootstrap} and the other
+ * global options.
+ */
 public final class CliClientFactory {
     /** Short, because a user waits for it. */
     private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);

@@ -6,7 +6,10 @@ import io.taffrail.model.LogError;
 import java.util.Optional;
 import java.util.Set;
 
-/** Advice on what to do after an error of the cluster, in terms of the command line. */
+/**
+ * Adds to an error from the cluster what the user can do about it, in terms of commands and
+ * options.
+ */
 final class CliErrorAdvice {
     /**
      * Commands whose user wants a missing topic to exist. For the others, its name is a mistake.

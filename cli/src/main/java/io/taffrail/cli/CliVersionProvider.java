@@ -6,7 +6,7 @@ import java.io.InputStream;
 import java.util.Properties;
 import picocli.CommandLine.IVersionProvider;
 
-/** Version that the build wrote into a resource. */
+/** Gives picocli the version of the program, which the build has written into a resource. */
 final class CliVersionProvider implements IVersionProvider {
     @Override
     public String[] getVersion() throws IOException {

@@ -20,8 +20,8 @@ import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.UnmatchedArgumentException;
 
 /**
- * Handler for failed commands: prints the reason on stderr in one sentence, and chooses the exit
- * code.
+ * Handles wrong arguments and failed commands for picocli: it prints the reason on stderr in one
+ * sentence, and chooses the exit code.
  */
 final class CommandFailureHandler
         implements IParameterExceptionHandler, IExecutionExceptionHandler {

@@ -7,7 +7,10 @@ import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 
-/** Question before a harmful change. */
+/**
+ * Asks the user at a terminal to confirm a harmful change, and fails the command unless the answer
+ * is yes.
+ */
 public final class ConfirmationPrompt {
     private ConfirmationPrompt() {}
 

@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.function.BiFunction;
 import picocli.CommandLine.Option;
 
-/** The option {@code --yes}, and the step before a command destroys something. */
+/**
+ * Adds the option {@code --yes} to a command that destroys something. It prints what would be lost,
+ * and fails unless the user agrees.
+ */
 public final class ConsentOption {
     @Option(
             names = {"-y", "--yes"},

@@ -6,9 +6,9 @@ import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Ctrl-C as a flag that long-running work checks. While an instance is open, Ctrl-C lets the work
- * finish cleanly, for at most {@code PATIENCE}. The process then exits with the code of the signal,
- * such as 130.
+ * Turns Ctrl-C into a flag that a long-running command checks. While an instance is open, Ctrl-C
+ * lets the work finish cleanly, for at most {@code PATIENCE}. The process then exits with the code
+ * of the signal, such as 130.
  */
 public final class CtrlCSignal implements AutoCloseable {
     private static final Duration PATIENCE = Duration.ofSeconds(5);

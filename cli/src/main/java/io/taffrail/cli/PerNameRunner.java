@@ -5,7 +5,10 @@ import io.taffrail.client.TaffrailException;
 import java.io.IOException;
 import java.util.List;
 
-/** Runner of a command's work for each topic, group or queue that the user has named. */
+/**
+ * Runs a command's work once for each topic, group or queue that the user has named, and stops at
+ * the first failure.
+ */
 public final class PerNameRunner {
     private PerNameRunner() {}
 

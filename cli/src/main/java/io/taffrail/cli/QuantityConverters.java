@@ -9,7 +9,10 @@ import java.util.Map;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Converters for options with sizes, rates and durations, which {@link Quantity} reads. */
+/**
+ * Holds picocli's converters for options with sizes, rates and durations, which {@link Quantity}
+ * parses.
+ */
 public final class QuantityConverters {
     private QuantityConverters() {}
 

@@ -6,7 +6,10 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.ClusterDescription;
 import io.taffrail.model.cluster.FeatureLevel;
 
-/** Check for commands that would report a false success to a cluster that needs its migration. */
+/**
+ * Stops a command if the cluster's feature level is too low, and names the steps of the migration.
+ * The command would otherwise report a false success.
+ */
 public final class SupportedClusterCheck {
     private SupportedClusterCheck() {}
 

@@ -13,9 +13,9 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Table with headings whose columns are as wide as their longest cell. Columns of numbers are
- * aligned to the right, others to the left. An empty cell is shown as a dash, so that every row has
- * a value in each column.
+ * Prints a table with headings, whose columns are as wide as their longest cell. Columns of numbers
+ * are aligned to the right, others to the left. An empty cell is shown as a dash, so that every row
+ * has a value in each column.
  */
 public final class TextTable {
     private static final String GAP = "  ";

@@ -10,9 +10,9 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * Messages that consist of several messages of their own type; see "Parts" at LogService. A header
- * allows them, and no field, because an older broker that forwards a stream would pass on a field
- * that it does not understand.
+ * Defines how several small messages of a stream travel as the parts of one message of the same
+ * type; see "Parts" at LogService. The receiver allows this with a header and not with a field,
+ * because an older broker that forwards a stream would pass on a field that it does not understand.
  */
 public final class MessageParts {
     /** Number of the field {@code parts} in every message that has it. */

@@ -7,8 +7,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Sender that merges small messages into {@link MessageParts}, and keeps the order of all. For one
- * thread at a time.
+ * Collects the small messages of a gRPC stream, and sends them as the {@link MessageParts} of one
+ * message. Large messages are sent alone, and all keep their order. For one thread at a time.
  *
  * @param <T> type of the messages
  */

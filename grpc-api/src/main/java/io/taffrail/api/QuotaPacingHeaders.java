@@ -6,7 +6,10 @@ import com.google.common.primitives.Longs;
 import io.grpc.Metadata;
 import java.util.Objects;
 
-/** Headers of a caller that keeps to its quota by itself; see {@code QuotaNotice}. */
+/**
+ * Reads and writes the gRPC headers with which a caller offers to keep to its quota by itself, and
+ * the broker tells it how long to wait. See {@code QuotaNotice}.
+ */
 public final class QuotaPacingHeaders {
     private static final Metadata.Key<String> PACED =
             Metadata.Key.of("taffrail-paced", Metadata.ASCII_STRING_MARSHALLER);

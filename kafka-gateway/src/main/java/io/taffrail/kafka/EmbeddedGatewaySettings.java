@@ -10,7 +10,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * Settings of a gateway in the process of a node, which has checked them.
+ * Holds the settings of a Kafka gateway that runs inside the process of a node. The node has
+ * already checked them.
  *
  * @param localApi returns a channel to that node without a socket, for the calls of one client
  * @param listeners at least one

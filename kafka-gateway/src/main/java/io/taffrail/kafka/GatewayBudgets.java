@@ -11,7 +11,10 @@ import java.util.TreeMap;
 import java.util.function.DoubleSupplier;
 import java.util.stream.Collectors;
 
-/** Warnings before the limits that all clients of a gateway share are spent. Thread-safe. */
+/**
+ * Watches the limits that all clients of a Kafka gateway share, such as connections and memory, and
+ * warns before one is reached. Thread-safe.
+ */
 final class GatewayBudgets {
     private record Watched(String name, String remedy, BudgetWarning warning, DoubleSupplier use) {}
 

@@ -4,8 +4,9 @@ package io.taffrail.model;
 import java.time.Duration;
 
 /**
- * Time in which nobody could read a log, such as that between a recovery point and its restore. It
- * does not count for the age of records (P16). Both ends are milliseconds since 1970.
+ * Represents a period in which nobody could read a log, such as that between a recovery point and
+ * its restore. It does not count for the age of records, so retention does not delete what nobody
+ * had a chance to read (P16). Both ends are milliseconds since 1970.
  */
 public record LogDowntime(long fromMs, long untilMs) {
     /**

@@ -5,8 +5,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Open share of a staged writer, as a leader or a group's coordinator has seen it (K4). A marker
- * ends only that share, and only in that epoch.
+ * Identifies the open part of a Kafka transaction in one partition or consumer group, as the leader
+ * or the group's coordinator has reported it (K4). A marker ends only that part, and only in that
+ * leader epoch, so a late marker cannot end the next transaction.
  *
  * @param first its first offset, or the grant of its positions; empty if there was none
  */

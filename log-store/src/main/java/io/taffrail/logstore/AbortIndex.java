@@ -17,8 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Aborted ranges of one log that have left the memory (T14). Stores them beside their segments, and
- * finds or rebuilds them for readers.
+ * Keeps on disk the offset ranges of a log's aborted transactions that were evicted from memory
+ * (T14). It stores them beside their segments, and finds or rebuilds them for readers.
  *
  * <p>Any thread may read. Changes need the log's lock. This object's lock comes after that one, and
  * guards the files. It is not held while entries are read.

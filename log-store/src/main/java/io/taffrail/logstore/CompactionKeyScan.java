@@ -13,8 +13,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * First step of a pass of compaction: reads the keys and producers of the entries that no pass has
- * covered yet. Aborted records supersede nothing (T13). For one thread.
+ * Reads the keys and producers of the entries that no compaction has covered yet, as the first step
+ * of a compaction pass. Aborted records supersede nothing (T13). For one thread.
  */
 final class CompactionKeyScan {
     /**

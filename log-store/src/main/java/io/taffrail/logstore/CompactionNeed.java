@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Knowledge of when a {@link LogCompactor} has work in a log: new segments are due ({@link
+ * Tells when a {@link LogCompactor} has work in a log: new segments are due ({@link
  * CompactionSchedule}), or tombstones begin or cease to age ({@link TombstoneAges}). Thread-safe.
  */
 public final class CompactionNeed {

@@ -14,9 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * File access of one log that never leaves a truncation half done. If the process has no file
- * descriptor left, opening a file throws {@link TooManyOpenFilesException}. Only the thread inside
- * {@link #patiently} waits for a descriptor instead.
+ * Wraps the file system of one log, so that a lack of file descriptors never leaves a truncation
+ * half done. If the process has no descriptor left, opening a file normally throws {@link
+ * TooManyOpenFilesException}. Only the thread inside {@link #patiently} waits for a descriptor
+ * instead.
  */
 final class DescriptorWaitingFiles implements FileSystem {
     private static final Logger LOG = LoggerFactory.getLogger(DescriptorWaitingFiles.class);

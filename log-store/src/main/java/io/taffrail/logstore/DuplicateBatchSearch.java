@@ -17,8 +17,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Search for the batches that the retries in one request repeat. Reads the log without its lock,
- * and finds nothing more there once the request has caused a fixed amount of work. For one thread.
+ * Finds the stored batches that a producer's retries in one request repeat, so that they can be
+ * compared. It reads the log without its lock, and finds nothing more there once the request has
+ * caused a fixed amount of work. For one thread.
  */
 final class DuplicateBatchSearch {
     private static final long MAX_WORK_BYTES = 128 << 20;

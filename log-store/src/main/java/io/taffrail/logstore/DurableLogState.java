@@ -15,10 +15,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Facts about a log that are stored beside its entries: recovery point, log start, high watermark,
- * tombstone horizon, how far compaction got, and the journal key. They are held in memory and in
- * the files {@code checkpoint} and {@code fsynced-end}. A claim about the disk is written only once
- * it is true. Before entries are removed, the claims about them are lowered.
+ * Keeps the state of a log that is stored beside its entries: recovery point, log start, high
+ * watermark, tombstone horizon, how far compaction got, and the journal key. These values, called
+ * claims, are held in memory and in the files {@code checkpoint} and {@code fsynced-end}. A claim
+ * about the disk is written only once it is true. Before entries are removed, the claims about them
+ * are lowered.
  *
  * <p>Any thread may read. Changes need the log's lock, except that a round of fsync changes the
  * recovery point, the journal key and {@code fsynced-end} without it, as does a checkpoint between

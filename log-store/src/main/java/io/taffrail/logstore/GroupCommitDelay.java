@@ -6,8 +6,8 @@ import java.time.Duration;
 import java.util.function.IntSupplier;
 
 /**
- * Short pause before a round of {@link GroupCommit}, in which the callers that the last round
- * served can append again. Without it, the first caller to return gets a round of its own and all
+ * Delays a round of {@link GroupCommit} briefly, so that the callers that the last round served can
+ * append again. Without the pause, the first caller to return gets a round of its own and all
  * others miss it, which takes two fsyncs instead of one. A single appender does not wait. Only the
  * thread that runs the round may use this class.
  *

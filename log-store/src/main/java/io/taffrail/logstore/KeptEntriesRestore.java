@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Return of {@link KeptEntries} to their log. An entry continues the log only if nothing is missing
- * between them, and if both have the same history: the log's last offset must have the epoch that
- * it had before this entry (I2). Not thread-safe.
+ * Appends the {@link KeptEntries} that a repair has set aside to their log again. An entry
+ * continues the log only if nothing is missing between them, and if both have the same history: the
+ * log's last offset must have the epoch that it had before this entry (I2). Not thread-safe.
  */
 final class KeptEntriesRestore {
     private static final int RUN_BYTES = 1 << 20;

@@ -11,7 +11,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * File with a segment, or the end of one, that a repair has taken out of a log.
+ * Names a file with a segment, or the end of one, that a repair has taken out of a log and keeps
+ * for {@link KeptEntries}.
  *
  * @param fromOffset end of the entry before the file's first byte
  * @param endOffset one past its last offset

@@ -9,8 +9,8 @@ import java.util.function.IntFunction;
 import java.util.function.LongSupplier;
 
 /**
- * Places of one log's newest appends in the {@link TailBuffer}. Thread-safe; its lock is never held
- * during I/O.
+ * Remembers where the newest appends of one log are in the shared {@link TailBuffer}, so that
+ * readers at the log end get them from memory. Thread-safe; its lock is never held during I/O.
  */
 final class LogTail {
     /** Appends that are remembered. A reader that lacks more of them reads the file. */

@@ -20,9 +20,9 @@ import java.util.Set;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Truncation and restart of a log, the only changes that can lower its end. They hold the log's
- * lock, and no round of fsync runs meanwhile. The high watermark rises here too, because it must
- * not pass an end that falls. Thread-safe.
+ * Truncates a log, or restarts it empty at another offset. These are the only changes that can
+ * lower the log end; they hold the log's lock, and no round of fsync runs meanwhile. The high
+ * watermark is raised here too, because it must not pass an end that is falling. Thread-safe.
  */
 final class LogTruncation {
     /** Space that a file system may report as free although it is full. */

@@ -20,9 +20,9 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Outcomes that a log remembers of transactions whose markers are damaged. A salvage writes these
- * markers again. Otherwise a replica that copies the log would take the transactions for open, and
- * abort records that readers have already got. Not thread-safe.
+ * Rebuilds damaged transaction markers from the outcomes that the log still remembers, so that a
+ * salvage can write them again. Otherwise a replica that copies the log would take these
+ * transactions for open, and abort records that readers have already got. Not thread-safe.
  */
 final class LostTransactionMarkers {
     private final Map<TransactionId, Long> open; // with their first offsets

@@ -15,7 +15,11 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 
-/** Search for the highest timestamp of the visible records in a segment. For one thread. */
+/**
+ * Finds the highest timestamp among the records of a segment that a reader may see. The segment's
+ * own maximum is not enough, because it may belong to a record that is uncommitted, aborted or
+ * deleted. For one thread.
+ */
 final class MaxTimestampSearch {
     /**
      * Distances below the segment's latest timestamp at which a search begins. That timestamp may

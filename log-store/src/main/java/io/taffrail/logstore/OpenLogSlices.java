@@ -6,7 +6,10 @@ import java.io.IOException;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Open slices of one log. Thread-safe. */
+/**
+ * Tracks the {@link LogSlice}s that readers hold open in one log, and closes those that have been
+ * idle for too long. Thread-safe.
+ */
 final class OpenLogSlices {
     /** Check of a slice whose bytes could not be read. */
     interface Verifier {

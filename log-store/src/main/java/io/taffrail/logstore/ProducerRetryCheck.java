@@ -18,9 +18,10 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Check that batches with used sequences contain the records that were stored under them (P23). The
- * checksum proves this for most retries. The others are compared record by record, which reads the
- * log. For one request and one thread, without the log's lock.
+ * Checks that a batch whose sequence numbers were used before is a true retry: it must contain the
+ * records that were stored under them (P23). The checksum proves this for most retries. The others
+ * are compared record by record, which reads the log. For one request and one thread, without the
+ * log's lock.
  */
 final class ProducerRetryCheck {
     /**

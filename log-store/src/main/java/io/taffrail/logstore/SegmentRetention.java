@@ -7,7 +7,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** Rules for which segments retention deletes, and when. */
+/**
+ * Decides which segments of a log retention deletes, and when the next deletion or segment roll is
+ * due.
+ */
 final class SegmentRetention {
     private static final long MIN_OVERSIZED_BYTES = 16 << 10;
 

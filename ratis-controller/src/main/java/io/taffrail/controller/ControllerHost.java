@@ -6,8 +6,10 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * Storage for facts about the cluster that a node belongs to. It is outside Raft's own folder, and
- * a node reads it before everything else.
+ * Gives a controller what it needs from the node that runs it. Above all, the node stores the id
+ * and the feature level of its cluster outside Raft's own folder, and reads them before everything
+ * else. It also frees disk space for Raft, and asks the other nodes for their builds before a
+ * migration.
  */
 public interface ControllerHost {
     /**

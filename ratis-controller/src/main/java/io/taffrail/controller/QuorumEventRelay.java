@@ -8,8 +8,8 @@ import java.util.List;
 import java.util.function.IntConsumer;
 
 /**
- * Receiver of the member's events. It passes them to the services. It also reports a removal and
- * the feature level to the node.
+ * Passes the events of this node's quorum member on to the controller's services. It also reports
+ * the member's removal and the cluster's feature level to the node.
  */
 record QuorumEventRelay(QuorumEvents services, IntConsumer onFeatureLevel, Runnable onRemoved)
         implements QuorumEvents {

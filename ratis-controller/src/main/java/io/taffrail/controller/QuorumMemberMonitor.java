@@ -30,7 +30,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodic check of this node's member of the group. It checks whether the member is alive, and
+ * Checks this node's member of the controllers' quorum periodically: whether it is alive, and
  * whether it has caught up since its start. On the leader, it also checks whether a follower or the
  * whole log makes no progress. Runs on the controller's thread, except {@link #caughtUp} and {@link
  * #leaderless}.

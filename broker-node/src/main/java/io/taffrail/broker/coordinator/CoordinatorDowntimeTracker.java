@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watch over the gaps between a coordinator's writes, which {@link CoordinatorDowntimeDecisions}
- * keeps out of every expiry (G13). It also logs what expires. Belongs to the coordinators' thread.
+ * Measures the time since a coordinator's last write, so that {@link CoordinatorDowntimeDecisions}
+ * can keep time without a coordinator from counting towards the expiry of groups and writers (G13).
+ * It also logs what expires. Belongs to the coordinators' thread.
  */
 final class CoordinatorDowntimeTracker {
     private static final Logger LOG = LoggerFactory.getLogger(CoordinatorDowntimeTracker.class);

@@ -11,7 +11,7 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 
 /**
- * What all coordinators of a broker share.
+ * Holds the services that all group and queue coordinators of one broker share.
  *
  * @param thread one thread that runs all coordinators
  * @param readers threads that may wait for the disk

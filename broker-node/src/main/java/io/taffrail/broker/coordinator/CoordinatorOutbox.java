@@ -10,8 +10,9 @@ import java.util.Queue;
 import java.util.function.Consumer;
 
 /**
- * Messages and answers of a coordinator that wait until everything they say is committed (G6). They
- * leave in their order. For one thread.
+ * Keeps a coordinator's messages and answers until the high watermark has passed the records that
+ * they depend on (G6). Sent earlier, they could report something that a failover undoes. They leave
+ * in the order in which they were added. For one thread.
  */
 final class CoordinatorOutbox {
     /** Time after which an answer fails. Messages to members are never late. */

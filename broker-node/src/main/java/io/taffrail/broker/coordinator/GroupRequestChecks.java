@@ -27,8 +27,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Rules for requests of GroupService. The broker that serves the client checks them, so
- * coordinators need not.
+ * Checks the fields of GroupService requests, and defines their limits. The broker that serves the
+ * client makes these checks, so coordinators need not.
  */
 public final class GroupRequestChecks {
     private static final int MAX_ID_BYTES = GroupIds.MAX_BYTES;

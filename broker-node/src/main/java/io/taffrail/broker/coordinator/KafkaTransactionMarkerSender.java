@@ -28,13 +28,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carrier of the outcomes of staged writers to their partitions and groups (K4). Belongs to the
- * coordinators' thread.
+ * Sends the commit or abort of each Kafka transaction to the partitions and consumer groups that
+ * took part in it (K4). Belongs to the coordinators' thread.
  *
- * <p>A round asks the participants for their open shares, writes the writer's record, and sends the
- * markers once that is committed. The next transaction begins only after a later record, so no
- * report in a marker can be of its share. A deposed coordinator could get such a report, but cannot
- * commit the record. In the first round, the record is the decision itself.
+ * <p>A round asks these participants for their open parts of the transaction, writes the writer's
+ * record, and sends the markers once that is committed. The next transaction begins only after a
+ * later record, so no report in a marker can be of a part of that one. A deposed coordinator could
+ * get such a report, but cannot commit the record. In the first round, the record is the decision
+ * itself.
  */
 final class KafkaTransactionMarkerSender {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaTransactionMarkerSender.class);

@@ -14,7 +14,10 @@ import io.taffrail.model.TopicId;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Values in {@link GroupRecords} for staged writers. */
+/**
+ * Converts the state of Kafka transactions, and the offset commits that wait for them, to and from
+ * the values that {@link GroupRecords} stores in {@code __groups}.
+ */
 final class KafkaTransactionRecords {
     private KafkaTransactionRecords() {}
 

@@ -9,7 +9,8 @@ import java.net.SocketAddress;
 import java.util.Optional;
 
 /**
- * Client behind the stream of a member.
+ * Identifies the client behind the stream of a consumer group's member, by its address and its
+ * principal.
  *
  * @param address network address as {@code host:port}, or an empty text; for people
  * @param principal proven name of the client, if its broker knows one (G17)

@@ -13,8 +13,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Questions of a group's coordinator about pending positions, so that none can hang (K6). Belongs
- * to the coordinators' thread.
+ * Asks the coordinators of Kafka transactions about the offset commits that still wait for them at
+ * this group coordinator. It drops those that can never take effect, so that none waits for ever
+ * (K6). Belongs to the coordinators' thread.
  */
 final class PendingOffsetInquiries {
     private static final long FIRST_MS = 250;

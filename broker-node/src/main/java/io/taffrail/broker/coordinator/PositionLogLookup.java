@@ -19,7 +19,10 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** Finder of what the logs hold around the positions of groups (G16). Thread-safe. */
+/**
+ * Asks the partitions' leaders what their logs hold around the positions of consumer groups, so
+ * that positions which do not fit their log can be refused or corrected (G16). Thread-safe.
+ */
 public final class PositionLogLookup {
     private static final Duration CONFIRMATION = Duration.ofSeconds(1);
 

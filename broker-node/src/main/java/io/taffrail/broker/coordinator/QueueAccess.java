@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Way from any broker to the coordinators of queues. Thread-safe. Futures fail with a {@link
- * StatusRuntimeException}.
+ * Lets any broker send requests to the coordinators of work queues, wherever these run.
+ * Thread-safe. Futures fail with a {@link StatusRuntimeException}.
  */
 public interface QueueAccess {
     /** Creates the topic of the coordinators, unless it exists. */

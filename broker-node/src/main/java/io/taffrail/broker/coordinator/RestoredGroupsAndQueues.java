@@ -26,8 +26,9 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.stream.Collectors;
 
 /**
- * Groups and queues that have read a topic, as one partition of {@code __groups} in a recovery
- * point has them (B22). For one thread at a time.
+ * Holds the consumer groups and work queues that had read a deleted topic, as one partition of
+ * {@code __groups} in a recovery point has them (B22). It can hand them to their coordinator under
+ * the topic's new id. For one thread at a time.
  */
 public final class RestoredGroupsAndQueues {
     /** Source of the partition's entries. */

@@ -14,12 +14,12 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Answers of a coordinator to leaders that want to delete by age (H1). For the coordinators'
- * thread.
+ * Tells a partition's leader, before it deletes by age, which offsets the queues and groups of one
+ * coordinator still need (H1). For the coordinators' thread.
  *
- * <p>They do not wait for a commit. Otherwise a full disk, which refuses the coordinator's writes,
- * would stop the retention that frees it. What a failover may undo was done by a worker or ended by
- * an operator all the same.
+ * <p>These answers do not wait for a commit. Otherwise a full disk, which refuses the coordinator's
+ * writes, would stop the retention that frees it. What a failover may undo was done by a worker or
+ * ended by an operator all the same.
  */
 final class RetentionHoldAnswers {
     private RetentionHoldAnswers() {}

@@ -23,7 +23,10 @@ import java.util.OptionalInt;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** Finder of the offsets at which groups start, or to which they are reset. Thread-safe. */
+/**
+ * Asks the partitions' leaders for the offsets at which a consumer group starts, or to which it is
+ * reset: the earliest, that of a time, or some records before the latest. Thread-safe.
+ */
 public final class StartOffsetFinder {
 
     private final LeaderQueries leaders;

@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Markers that a coordinator sends until their leaders have committed them (T7). Belongs to the
- * coordinators' thread.
+ * Sends the markers of a coordinator's committed transactions to the partitions' leaders, and
+ * repeats each until its leader has committed it (T7). Belongs to the coordinators' thread.
  */
 final class TransactionMarkerSender {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionMarkerSender.class);

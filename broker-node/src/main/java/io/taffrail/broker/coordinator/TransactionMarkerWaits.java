@@ -11,8 +11,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Calls that wait until partitions have confirmed the outcomes of closed or staged writers (T2,
- * K5). They count as requests in {@link GroupMemory}. Belongs to the coordinators' thread.
+ * Holds the calls that must wait until partitions have confirmed the markers of earlier
+ * transactions: those of closed writers, and those of Kafka's producers (T2, K5). They count as
+ * requests in {@link GroupMemory}. Belongs to the coordinators' thread.
  */
 final class TransactionMarkerWaits {
     private static final long MAX_WAIT_MS = 3_000;

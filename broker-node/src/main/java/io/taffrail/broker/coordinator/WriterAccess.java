@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Access to the coordinators of writers, on this broker or on another one. Thread-safe; never
- * blocks.
+ * Lets any broker send requests to the coordinators of transactional producers (writers), on this
+ * broker or on another one. Thread-safe; never blocks.
  */
 public interface WriterAccess {
 

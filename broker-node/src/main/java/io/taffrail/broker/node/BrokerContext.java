@@ -7,7 +7,8 @@ import io.taffrail.model.Clock;
 import io.taffrail.model.HostPort;
 
 /**
- * Configuration and environment that all parts of a broker share.
+ * Holds what all parts of a broker are built from: its configuration, its environment, its data
+ * directory and its threads.
  *
  * @param listen address on which the API will listen
  * @param threads used by this broker only

@@ -29,8 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Membership of a broker in its cluster: registers the broker, sends heartbeats, applies the
- * metadata, and leaves. Thread-safe. Images are applied on the metadata thread.
+ * Keeps a broker a member of its cluster: it registers the broker, sends heartbeats, applies the
+ * metadata to the replicas, and leaves when the broker stops. Thread-safe. Metadata images are
+ * applied on the metadata thread.
  */
 final class BrokerMembership {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerMembership.class);

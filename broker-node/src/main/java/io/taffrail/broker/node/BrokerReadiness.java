@@ -12,10 +12,11 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Readiness of a broker. It is ready when the controllers count it as alive, its disk works, its
- * logs are open, and, once since the start, the other brokers have reached it and all its replicas
- * have been in sync. Because of the last two conditions, a rolling restart can continue with the
- * next broker as soon as this one is ready. Thread-safe.
+ * Decides whether a broker is ready, and says what is missing if not. It is ready when the
+ * controllers count it as alive, its disk works, its logs are open, and, once since the start, the
+ * other brokers have reached it and all its replicas have been in sync. Because of the last two
+ * conditions, a rolling restart can continue with the next broker as soon as this one is ready.
+ * Thread-safe.
  */
 final class BrokerReadiness {
     private final ClusterState cluster;

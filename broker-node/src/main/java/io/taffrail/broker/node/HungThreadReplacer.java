@@ -11,10 +11,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ThreadPoolExecutor;
 
 /**
- * Watch that adds a thread to a pool for each of its threads that hangs, until that one continues.
- * A thread hangs if it is in a task and has used almost no processor time since the last look. So
- * the pool does not grow for tasks that compute, which need memory. Thread-safe, with one caller of
- * {@link #replaceIn} at a time.
+ * Adds a thread to a pool for each of its threads that hangs, until that one continues. A thread
+ * hangs if it is in a task and has used almost no processor time since the last look. So the pool
+ * does not grow for tasks that compute, which need memory. Thread-safe, with one caller of {@link
+ * #replaceIn} at a time.
  */
 final class HungThreadReplacer {
     /** Maximum number of added threads. If more hang, the whole disk does. */

@@ -13,8 +13,8 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * Kafka's port as a part of a node: its start, its notices in health, and its steps in a clean
- * stop. For the threads that start and stop the node.
+ * Starts the {@link KafkaPort} inside a node, adds its notices to the broker's health, and stops it
+ * in the steps of a clean stop. For the threads that start and stop the node.
  */
 final class KafkaPortLifecycle implements AutoCloseable {
     private final KafkaPort port;

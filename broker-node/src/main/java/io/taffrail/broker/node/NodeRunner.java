@@ -17,7 +17,10 @@ import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Process of a node, from the command line to the exit code. */
+/**
+ * Runs a node as a process: it loads the configuration, starts the {@link Node}, waits for a signal
+ * or a fatal failure, and returns the exit code.
+ */
 public final class NodeRunner {
     private static final Logger LOG = LoggerFactory.getLogger(NodeRunner.class);
 

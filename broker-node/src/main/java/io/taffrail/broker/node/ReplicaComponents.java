@@ -51,7 +51,8 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
- * Replicas of a broker, and the components that work for them.
+ * Builds and holds the replicas of a broker together with the components that work for them, such
+ * as the journal, the fetchers, compaction and tiered storage.
  *
  * @param reserve free space that appends leave on the disk
  * @param producers limit of the producers that the logs remember

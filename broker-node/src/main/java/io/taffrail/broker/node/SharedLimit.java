@@ -4,8 +4,9 @@ package io.taffrail.broker.node;
 import java.util.Locale;
 
 /**
- * Limit that ordinary use fills, or that one client can spend for all. docs/reference/limits.md
- * lists them.
+ * Names a limit that all clients share, such as the number of connections, and what an operator can
+ * do when it is reached. Ordinary use can fill such a limit, or one client can use it up for all.
+ * docs/reference/limits.md lists them as budgets.
  */
 enum SharedLimit {
     BROKER_REPLICAS("delete topics, move replicas to other brokers, or raise broker.max.replicas"),

@@ -15,7 +15,10 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.DoubleSupplier;
 
-/** Metric of each {@link SharedLimit}, and a warning before it is spent. Thread-safe. */
+/**
+ * Exports the used part of each {@link SharedLimit} as a metric, and warns the operator before one
+ * is used up. Thread-safe.
+ */
 final class SharedLimitMonitor {
     /** Use below which a warning ends. It is lower, so that a use near the threshold warns once. */
     private static final double CALM_AT = 0.7;

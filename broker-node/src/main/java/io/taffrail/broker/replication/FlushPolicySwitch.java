@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Proof that a whole log is on disk after its topic changed to flush=commit. What was acknowledged
- * before that change may not be on disk. The replica therefore counts as fsynced only once the log
- * was forced and the controllers know it (P21). Called on the metadata thread, and does not block
- * it.
+ * Forces a replica's whole log to disk after its topic has changed to {@code flush=commit}, and
+ * reports that to the controllers. Records that were acknowledged before the change may not be on
+ * disk. So the replica counts as fsynced only once the log was forced and the controllers know it
+ * (P21). Called on the metadata thread, and does not block it.
  */
 final class FlushPolicySwitch {
     private static final Logger LOG = LoggerFactory.getLogger(FlushPolicySwitch.class);

@@ -11,8 +11,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Restore of the entries that a repair has kept, for a follower in one leader epoch (P19).
- * Thread-safe, but only one thread at a time may call {@link #run}.
+ * Appends to a follower's log the entries that a repair has set aside, for offsets at which the
+ * leader is damaged too (P19). An instance serves one leader epoch. Thread-safe, but only one
+ * thread at a time may call {@link #run}.
  */
 final class FollowerRestore {
     private static final Logger LOG = LoggerFactory.getLogger(FollowerRestore.class);

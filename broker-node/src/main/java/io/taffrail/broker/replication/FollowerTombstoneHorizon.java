@@ -10,7 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tombstone horizon of a follower's log, in one leader epoch (P22). A log that ends below its
+ * Keeps the tombstone horizon of a follower's log in step with its leader's, in one leader epoch
+ * (P22). Below this offset, compaction may have removed tombstones. A log that ends below its
  * horizon is an unfinished copy, which the leader lets continue. Thread-safe.
  */
 final class FollowerTombstoneHorizon {

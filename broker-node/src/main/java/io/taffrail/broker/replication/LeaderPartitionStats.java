@@ -8,7 +8,8 @@ import io.taffrail.model.cluster.PartitionEntry;
 import java.util.OptionalLong;
 
 /**
- * State of a partition that this broker leads, for metrics.
+ * Holds the figures for metrics about a partition that this broker leads: its offsets, and the lag
+ * of its slowest follower.
  *
  * @param metadata state of the partition in the cluster's metadata
  * @param highWatermark empty while it is not known after an election (P13)

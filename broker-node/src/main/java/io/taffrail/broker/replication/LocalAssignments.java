@@ -13,7 +13,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Selection of the partitions that the metadata places on this broker, in its present directory.
+ * Selects the partitions that the metadata assigns to this broker. A replica counts only if it is
+ * assigned to the broker's present data directory.
  */
 final class LocalAssignments {
     private final ReplicaEnvironment environment;

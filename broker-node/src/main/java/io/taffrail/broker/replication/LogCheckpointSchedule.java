@@ -5,9 +5,10 @@ import java.time.Duration;
 import java.util.OptionalLong;
 
 /**
- * Decision when a log that is not at rest gets which checkpoint. A log in use stores its progress
- * once in each interval. It rests after a third of an interval without appends, but at most once in
- * each interval, because that costs more. For one thread at a time.
+ * Decides when a log that is in use gets a checkpoint, and which kind. The log stores its progress
+ * once in each interval. After a third of an interval without appends it is put to rest, which
+ * means that it needs no more checkpoints until it changes. That costs more, so it happens at most
+ * once in each interval. For one thread at a time.
  */
 final class LogCheckpointSchedule {
     enum Step {

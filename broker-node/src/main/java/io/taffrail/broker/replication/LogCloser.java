@@ -18,7 +18,10 @@ import java.util.concurrent.Executor;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Closing of a broker's logs, once nothing is appended to them. */
+/**
+ * Closes all logs of a broker in parallel, once nothing is appended to them, and collects their end
+ * offsets. It can also release their files without writing to them.
+ */
 final class LogCloser {
     private static final Logger LOG = LoggerFactory.getLogger(LogCloser.class);
 

@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Conversion of a topic's settings to the settings of its logs. */
+/**
+ * Converts the settings of a topic, and the defaults that it inherits, to the {@link LogConfig} of
+ * its logs.
+ */
 final class LogConfigTranslator {
     // Below these, a short retention would cost more files than it saves space.
     private static final long MIN_FITTED_BYTES = 1 << 20;

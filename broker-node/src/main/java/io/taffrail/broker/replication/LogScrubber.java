@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Schedule of the background verification of all logs. It does not share the thread of compaction,
- * which may be busy for hours. Thread-safe.
+ * Schedules the background verification of all logs, which {@link ScrubRound} does in small steps
+ * with pauses between them. It does not share the thread of compaction, which may be busy for
+ * hours. Thread-safe.
  */
 public final class LogScrubber implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(LogScrubber.class);

@@ -10,8 +10,9 @@ import java.util.TreeSet;
 import java.util.function.ToLongFunction;
 
 /**
- * Queue of the items that one kind of maintenance has to visit, because they have changed or their
- * time has come. All other items cost nothing. Thread-safe; its lock is not held during a visit.
+ * Queues the items that one kind of maintenance has to visit, because they have changed or their
+ * time has come. Unlike in a scan of all items, the others cost nothing. Thread-safe; its lock is
+ * not held during a visit.
  */
 final class MaintenanceQueue<T> {
     /** Result of a visit: the next pass visits the item again. */

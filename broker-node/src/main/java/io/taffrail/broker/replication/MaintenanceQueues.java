@@ -4,7 +4,10 @@ package io.taffrail.broker.replication;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Queues of a broker's replicas, one for each kind of maintenance. Thread-safe. */
+/**
+ * Holds one {@link MaintenanceQueue} of a broker's replicas for each kind of maintenance, such as
+ * retention, checkpoints and compaction. Thread-safe.
+ */
 final class MaintenanceQueues {
     final MaintenanceQueue<LocalReplica> slowIo = new MaintenanceQueue<>();
     final MaintenanceQueue<LocalReplica> notes = new MaintenanceQueue<>();

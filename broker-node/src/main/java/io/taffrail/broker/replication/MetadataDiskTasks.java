@@ -19,10 +19,10 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Steps on the disk that new metadata needs, such as opening a log. They run on other threads, and
- * those with the same name run in order. The metadata thread waits only as long as steps finish, so
- * that a published image is normally in effect, and a step that hangs delays only its own log.
- * Belongs to the metadata thread.
+ * Runs the disk work that new metadata needs, such as opening a log, on other threads than the
+ * metadata thread. Steps with the same name run in order. The metadata thread waits only as long as
+ * steps keep finishing, so a published image is normally in effect, and a step that hangs delays
+ * only its own log. Belongs to the metadata thread.
  */
 final class MetadataDiskTasks {
     /** Time without a finished step after which the others continue in the background. */

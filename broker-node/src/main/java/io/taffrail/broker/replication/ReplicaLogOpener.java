@@ -19,8 +19,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opening of replicas' logs, with reports of the faults that are found. Safe for several threads,
- * each with its own replica.
+ * Opens the logs of this broker's replicas, and reports the faults that it finds, such as a lost or
+ * damaged log. Safe for several threads, each with its own replica.
  */
 final class ReplicaLogOpener {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaLogOpener.class);

@@ -26,10 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Regular maintenance of the logs: retention, checkpoints, and timeouts of waiting requests. Quick
- * tasks run on the timer's thread, and all others on the worker's. High watermarks are stored on a
- * third thread, so that this happens every second even while the worker is busy. Each task visits
- * only the replicas in its {@link MaintenanceQueue}.
+ * Runs the periodic maintenance of this broker's logs: retention, checkpoints, and timeouts of
+ * waiting requests. Quick tasks run on the timer's thread, and all others on the worker's. High
+ * watermarks are stored on a third thread, so that this happens every second even while the worker
+ * is busy. Each task visits only the replicas in its {@link MaintenanceQueue}.
  */
 public final class ReplicaMaintenance implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaMaintenance.class);

@@ -13,8 +13,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 
 /**
- * Replicas that fetch their records from a recovery point, and have no role until then (B13).
- * Belongs to the metadata thread.
+ * Tracks the replicas that are being restored from a backup. They download their records from a
+ * recovery point, and neither lead nor follow until that is done (B13). Belongs to the metadata
+ * thread.
  */
 final class ReplicaRestores {
     private final ReplicaBackups.Filler filler;

@@ -43,9 +43,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replicas of this broker. Opens their logs, assigns their roles and sets them aside as the
- * metadata says. Changed by the metadata thread only, which leaves the disk to {@link
- * MetadataDiskTasks}; any thread may look replicas up.
+ * Keeps the replicas on this broker in line with the cluster's metadata. It opens their logs, makes
+ * each a leader or a follower, and sets aside the logs that are no longer assigned here. Only the
+ * metadata thread changes it, and leaves the disk work to {@link MetadataDiskTasks}. Any thread may
+ * look replicas up.
  */
 public final class ReplicaSupervisor {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaSupervisor.class);

@@ -13,7 +13,10 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Lookup of leaderships for followers. Waits for newer metadata where that may help (P14). */
+/**
+ * Finds this broker's leadership of a partition, in the leader epoch that a follower asks for. If
+ * the broker does not know that epoch yet, it waits briefly for newer metadata (P14).
+ */
 public final class ReplicationSourceFinder implements ReplicationSources {
     private static final Duration WAIT_FOR_EPOCH = Duration.ofSeconds(2);
 

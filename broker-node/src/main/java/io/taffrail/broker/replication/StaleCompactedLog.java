@@ -7,10 +7,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Directory of a compacted log that is left from an earlier assignment to this broker (P22). No
- * leader has kept tombstones for it meanwhile, so any of its values may be deleted. An empty file
- * marks it across restarts, until it is emptied or elected. For one thread, while the log is
- * closed.
+ * Marks and empties the directory of a compacted log that is left from an earlier assignment of the
+ * partition to this broker (P22). No leader has kept tombstones for it meanwhile, so any of its
+ * values may have been deleted. An empty file marks the log across restarts, until it is emptied or
+ * elected. For one thread, while the log is closed.
  */
 record StaleCompactedLog(FileSystem files, Path directory) {
     private static final String MARK = "former-assignment";

@@ -13,8 +13,8 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * Trust that notes in each refusal which certificate the client showed, for the audit log.
- * Thread-safe.
+ * Wraps a TLS trust manager, and adds to each refusal a note on which certificate the client
+ * showed, for the audit log. Thread-safe.
  */
 final class AuditingCertificateTrust extends X509ExtendedTrustManager {
     private static final int NAME_CHARACTERS = 120;

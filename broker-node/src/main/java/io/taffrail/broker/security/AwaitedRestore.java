@@ -9,8 +9,9 @@ import io.taffrail.model.tier.BackupMetadata;
 import java.util.Optional;
 
 /**
- * Decision on whether an empty cluster may be about to get the users and rules of a lost one (B17).
- * Programs of that one still connect, and Kafka's clients take a refusal for final. Pure.
+ * Decides whether an empty cluster may be about to get the users and access rules of a lost cluster
+ * from a backup (B17). The lost cluster's applications still connect, and Kafka's clients take a
+ * refusal for final. So they get an error that they retry. Pure.
  *
  * @param takesBackups whether this node has {@code backup.interval.ms}
  */

@@ -13,7 +13,8 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Proven identity of a caller.
+ * Holds the authenticated identity of a caller: its principal, and what limits how long that
+ * identity is valid.
  *
  * @param expiresMs time at which its calls end
  * @param key present if it is a user with a password

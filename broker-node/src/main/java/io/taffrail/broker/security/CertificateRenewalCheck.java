@@ -12,8 +12,9 @@ import java.util.Optional;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * Change from the TLS files in use to new ones that are sound in themselves. What worked until now
- * shows what clients and other nodes rely on.
+ * Checks that a change from the TLS files in use to new ones would not lock out clients or other
+ * nodes. It is not enough that the new files are valid in themselves. So they are compared with the
+ * files that worked until now, which show what clients and other nodes rely on.
  *
  * @param host host that this node advertises to clients
  */

@@ -29,8 +29,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Connections of a secured node. Slows down addresses that connect or are refused very often,
- * because both cost more here than there. Thread-safe.
+ * Keeps the security state of each connection to a secured node, and slows down addresses that
+ * connect or are refused very often. Both cost this node more than they cost the client.
+ * Thread-safe.
  */
 final class ConnectionThrottle {
     static final Attributes.Key<SecuredConnection> KEY =

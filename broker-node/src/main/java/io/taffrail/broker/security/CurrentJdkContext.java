@@ -13,8 +13,9 @@ import javax.net.ssl.SSLSocketFactory;
 import javax.net.ssl.TrustManager;
 
 /**
- * Context of the JDK that gives each new connection to the current one, like {@link
- * io.taffrail.api.transport.CurrentSslContext}.
+ * Implements a JDK {@code SSLContext} that passes each new connection to whichever context is
+ * current, so that certificates can be replaced. {@link
+ * io.taffrail.api.transport.CurrentSslContext} does the same for Netty.
  */
 final class CurrentJdkContext extends SSLContextSpi {
     private final Supplier<SSLContext> current;

@@ -14,9 +14,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Verifiers that each user has lost last, as far as this node has seen. Programs that still have
- * that password retry for ever, and must not use up the attempts of those with the new one (U4).
- * Thread-safe.
+ * Remembers the verifiers of each user's previous password, as far as this node has seen it change.
+ * Programs that still have that password retry for ever, and must not use up the attempts of those
+ * with the new one (U4). Thread-safe.
  */
 final class FormerPasswords {
     /** Time for a deployment of the new password. */

@@ -13,7 +13,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Summary of a response that has a result for each item. Its call is OK even if all items failed.
+ * Counts the items and the failures in a response that has a result for each item. The status of
+ * the call does not show them, because it is OK even if all items failed.
  *
  * @param failures number of failed items for each reason
  */

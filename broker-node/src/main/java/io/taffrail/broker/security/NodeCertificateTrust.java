@@ -9,8 +9,9 @@ import javax.net.ssl.X509ExtendedTrustManager;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * Trust in the certificates of nodes, and in no others. It replaces the check of the host name,
- * which a client's certificate could pass too, and which fails when a node connects to itself.
+ * Accepts the TLS certificates of the cluster's nodes, and no others. It replaces the check of the
+ * host name, which a client's certificate could pass too, and which fails when a node connects to
+ * itself.
  */
 final class NodeCertificateTrust extends X509ExtendedTrustManager {
     private final X509TrustManager authorities;

@@ -28,9 +28,10 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 
 /**
- * Limit on the guessing of passwords (U4). One thread checks them, and the addresses take turns.
- * After 10 failures of a name at an address, it tries one every 5 s. It refuses the others unseen,
- * because an answer for the right one would let a guesser go on at full speed. Thread-safe.
+ * Limits the guessing of passwords (U4). One thread checks them, and the clients' addresses take
+ * turns. After 10 failures of a name at an address, it checks only one attempt every 5 s. It
+ * refuses the others unchecked, because an answer for the right password would let a guesser go on
+ * at full speed. Thread-safe.
  */
 final class PasswordGuessLimiter implements AutoCloseable {
     static final int FREE_FAILURES = 10;

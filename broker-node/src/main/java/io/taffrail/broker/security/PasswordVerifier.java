@@ -27,8 +27,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Check of users' passwords, proofs and keys against the present metadata. A name without a user
- * takes the same steps, and gets the same refusal (U6). Thread-safe, and no method blocks.
+ * Checks users' passwords, SCRAM proofs and keys against the present metadata. A name without a
+ * user takes the same steps and gets the same refusal, so a caller cannot learn which users exist
+ * (U6). Thread-safe, and no method blocks.
  */
 final class PasswordVerifier implements AutoCloseable {
     private static final int MAX_PASSWORD_CHARACTERS = 1_024;

@@ -8,8 +8,8 @@ import java.util.Queue;
 import java.util.function.Consumer;
 
 /**
- * Events of a call on their way to its handler. They wait in order while the call is paused, as it
- * is at first. On the connection's event loop.
+ * Holds back the events of a gRPC call, such as its requests, on their way to the handler. They
+ * wait in order while the call is paused, as it is at first. Used on the connection's event loop.
  */
 final class PausableCallEvents<Q> extends ServerCall.Listener<Q> {
     private final Queue<Runnable> waiting = new ArrayDeque<>();

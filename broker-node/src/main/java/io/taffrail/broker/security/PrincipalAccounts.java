@@ -19,8 +19,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
 
 /**
- * Rights and throttles of the principals that use this broker, according to its current metadata.
- * Thread-safe.
+ * Caches the access rights and the {@link PrincipalThrottle} of each principal that uses this
+ * broker, according to the broker's current metadata. Thread-safe.
  */
 final class PrincipalAccounts {
     private static final int ACCOUNT_BYTES = 600;

@@ -12,7 +12,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
-/** Use that one principal makes of its quota on this broker. Thread-safe. */
+/**
+ * Counts the requests, bytes in and bytes out of one principal on this broker against its quota,
+ * and computes how long the principal must wait. Thread-safe.
+ */
 final class PrincipalThrottle {
     private static final Duration BURST = Duration.ofSeconds(1);
     private static final Duration LONGEST_DELAY = Duration.ofSeconds(30);

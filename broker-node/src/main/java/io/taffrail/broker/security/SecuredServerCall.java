@@ -13,8 +13,9 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Call as its handler sees it behind the gate, which may also end it. Synchronized, because
- * handlers answer from their own threads.
+ * Wraps a server call on a secured node, so that the access control can withhold responses or end
+ * the call while its handler still runs. To the handler, an ended call looks cancelled.
+ * Synchronized, because handlers answer from their own threads.
  */
 final class SecuredServerCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final Predicate<R> maySend;

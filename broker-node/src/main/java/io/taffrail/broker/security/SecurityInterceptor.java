@@ -32,8 +32,8 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 
 /**
- * Entrance of every call to a secured node: identifies the caller, and puts a {@link CheckedCall}
- * before the handler.
+ * Intercepts every call to a secured node. It authenticates the caller, and puts a {@link
+ * CheckedCall} before the handler, which checks permissions and quotas.
  */
 final class SecurityInterceptor implements ApiSecurity {
     private static final Metadata.Key<String> AUTHORIZATION =

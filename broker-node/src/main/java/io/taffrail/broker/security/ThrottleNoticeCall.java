@@ -11,7 +11,10 @@ import io.taffrail.api.v1.QuotaNotice;
 import io.taffrail.broker.transport.stream.StreamResponse;
 import java.util.function.Supplier;
 
-/** Call whose caller paces itself, and is told for how long. Thread-safe. */
+/**
+ * Wraps a server call whose client throttles itself, and tells that client how long to pause for
+ * its quota. The time is sent in the headers, or in a notice before a response. Thread-safe.
+ */
 final class ThrottleNoticeCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     private final Supplier<PrincipalThrottle> throttle;
     private volatile QuotaNotice last = QuotaNotice.getDefaultInstance();

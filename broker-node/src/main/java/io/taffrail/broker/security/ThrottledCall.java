@@ -14,9 +14,9 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Call whose responses count in the quota of bytes out. While the principal is in debt, a stream
- * looks slow, so that its handler reads no records. The handler of Read does not ask, so its
- * response waits here. Thread-safe.
+ * Wraps a server call so that its responses count in the principal's quota of bytes out. While the
+ * principal is over its quota, a stream looks slow, so that its handler reads no records. The
+ * handler of Read does not ask whether the call is ready, so its response waits here. Thread-safe.
  */
 final class ThrottledCall<Q, R> extends SimpleForwardingServerCall<Q, R>
         implements ThrottledSendQueue.Sender {

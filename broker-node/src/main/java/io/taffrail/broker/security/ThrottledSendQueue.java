@@ -8,8 +8,8 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Queue of the calls of one principal that wait for its quota of bytes out. Each time the debt is
- * paid, the first of them may send one response. Thread-safe.
+ * Queues the calls of one principal that wait because it has exceeded its quota of bytes out. Each
+ * time the excess is paid off, the first of them may send one response. Thread-safe.
  */
 final class ThrottledSendQueue {
     /** Call that waits. */

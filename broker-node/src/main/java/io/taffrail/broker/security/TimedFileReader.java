@@ -14,8 +14,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Reader of files that gives up on a mount that hangs. Such a read cannot be ended, so it keeps its
- * thread, and no other begins until it returns. Thread-safe.
+ * Reads files with a time limit, so that a mount that hangs does not block the caller. Such a read
+ * cannot be ended, so it keeps its thread, and no other read begins until it returns. Thread-safe.
  */
 final class TimedFileReader {
     static final Duration PATIENCE = Duration.ofSeconds(5);

@@ -29,7 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Public keys of the tokens' issuer. Its own thread fetches them, so no method blocks. Thread-safe.
+ * Holds and refreshes the public keys of the issuer of JSON Web Tokens. Its own thread fetches
+ * them, so no method blocks. Thread-safe.
  */
 final class TokenIssuerKeys implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(TokenIssuerKeys.class);

@@ -5,7 +5,10 @@ import io.taffrail.model.PlainText;
 import io.taffrail.model.access.NamePattern;
 import java.util.Optional;
 
-/** Warnings about names that are possible, but were probably meant as a list or a pattern. */
+/**
+ * Warns of a name in an access rule or quota that is valid and is taken literally, but was probably
+ * meant as a list or a pattern.
+ */
 public final class LiteralNameWarnings {
     private LiteralNameWarnings() {}
 

@@ -9,7 +9,10 @@ import io.taffrail.model.access.Permission;
 import io.taffrail.model.access.Quota;
 import java.util.List;
 
-/** Warnings about rules and quotas that the cluster stores, but does not enforce. */
+/**
+ * Warns the operator of access rules and quotas that the cluster stores but does not enforce,
+ * because it does not require TLS or the principal is exempt.
+ */
 public final class UnenforcedAccessWarnings {
     static final String WITHOUT_TLS =
             "the broker does not enforce TLS, so callers without it may do everything: no rule or quota applies to them";

@@ -12,7 +12,8 @@ import java.util.Set;
 import java.util.function.UnaryOperator;
 
 /**
- * Jobs of a user, from which its rules follow. Topics and groups may end with *.
+ * Lists what a user should be able to do, such as read topics or work on queues, and derives the
+ * least access rules for that. Names of topics and groups may end with *.
  *
  * @param groups if empty, a reader gets the group that has its own name
  * @param queues queues for which it works

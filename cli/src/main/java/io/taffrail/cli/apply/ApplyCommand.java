@@ -44,7 +44,10 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code taffrail apply}. */
+/**
+ * Implements {@code taffrail apply}, which makes a cluster's topics, queues, users, rules and
+ * quotas match a file.
+ */
 @Command(
         name = "apply",
         description = {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.apply;
 
-/** Mistake at a line of the file. */
+/** Reports a mistake at one line of the file for {@code taffrail apply}. */
 final class ApplyFileException extends Exception {
     private static final long serialVersionUID = 1;
 

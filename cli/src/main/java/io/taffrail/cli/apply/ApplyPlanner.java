@@ -24,7 +24,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** Decision on what a cluster lacks of a file. It never decides to delete. Pure. */
+/**
+ * Compares the file of {@code taffrail apply} with the cluster, and returns the changes that the
+ * cluster lacks. It never decides to delete. Pure.
+ */
 final class ApplyPlanner {
     private static final String MIN_ISR = TopicSetting.MIN_INSYNC_REPLICAS.key();
 

@@ -21,7 +21,10 @@ import java.util.function.BinaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Step that brings a cluster closer to the file. */
+/**
+ * Describes one change with which {@code taffrail apply} brings a cluster closer to its file, such
+ * as creating a topic or adding an access rule.
+ */
 sealed interface ApplyStep {
     /** Returns the line of the file that asks for it. */
     int line();

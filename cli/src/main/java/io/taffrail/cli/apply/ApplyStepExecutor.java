@@ -19,7 +19,10 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** Sender of changes to a cluster. Its methods throw the cluster's refusal. */
+/**
+ * Validates and makes the changes of {@code taffrail apply} through admin calls. Its methods throw
+ * the cluster's refusal.
+ */
 final class ApplyStepExecutor {
     private final RemoteAdmin admin;
     private final Map<String, TopicDescription> newTopics = new HashMap<>();

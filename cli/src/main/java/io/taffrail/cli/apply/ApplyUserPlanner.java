@@ -31,8 +31,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Finder of the differences between a file's users and the cluster's. Its methods throw the
- * cluster's refusal.
+ * Compares the users in the file of {@code taffrail apply} with those of the cluster, and returns
+ * the changes to users, passwords and their rules. Its methods throw the cluster's refusal.
  *
  * @param former what an earlier version of the file has declared
  */

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Check of a file's queues against their topics as they will be, which the cluster cannot make
- * before the changes. Pure.
+ * Checks the queues in the file of {@code taffrail apply} against their topics as these will be
+ * after the changes. The cluster cannot check that before the changes are made. Pure.
  */
 final class DesiredQueueCheck {
     private DesiredQueueCheck() {}

@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 import java.util.stream.Stream;
 
-/** Topics, queues, users, rules and quotas that a file names, in its order. */
+/**
+ * Holds the topics, queues, users, access rules and quotas that the file of {@code taffrail apply}
+ * asks for, in the order of the file.
+ */
 record DesiredState(
         List<At<Topic>> topics,
         List<At<Queue>> queues,

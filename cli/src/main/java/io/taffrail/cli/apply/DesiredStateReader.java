@@ -38,8 +38,8 @@ import java.util.stream.Stream;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Reader of the file that docs/reference/command-rules.md describes. It makes all checks that need
- * no cluster.
+ * Reads the YAML file of {@code taffrail apply}, which docs/reference/command-rules.md describes.
+ * It makes all checks that need no cluster.
  */
 final class DesiredStateReader {
     /** The booleans of YAML 1.2, in which yes and no are text. */

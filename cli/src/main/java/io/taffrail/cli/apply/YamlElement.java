@@ -20,8 +20,8 @@ import org.yaml.snakeyaml.nodes.ScalarNode;
 import org.yaml.snakeyaml.nodes.SequenceNode;
 
 /**
- * Part of a YAML document. Values stay text, so that a topic {@code no} or {@code 1.10} keeps its
- * name.
+ * Reads one part of a YAML document, and knows its path and line for error messages. Values stay
+ * text, so that a topic {@code no} or {@code 1.10} keeps its name.
  *
  * @param path keys that lead here, such as {@code topics.orders}; empty for the document
  * @param line line of the key, or of an item in a list

@@ -23,7 +23,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail backup delete}. */
+/** Implements {@code taffrail backup delete}. */
 @Command(
         name = "delete",
         description = {

@@ -24,7 +24,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code taffrail backup list}. */
+/** Implements {@code taffrail backup list}. */
 @Command(
         name = "list",
         description = {

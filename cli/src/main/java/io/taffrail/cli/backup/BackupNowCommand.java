@@ -17,7 +17,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code taffrail backup now}. */
+/** Implements {@code taffrail backup now}. */
 @Command(
         name = "now",
         description = {

@@ -23,7 +23,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 
-/** {@code taffrail backup verify}. */
+/** Implements {@code taffrail backup verify}. */
 @Command(
         name = "verify",
         description = {

@@ -36,7 +36,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail cluster restore}. */
+/** Implements {@code taffrail cluster restore}. */
 @Command(
         name = "restore",
         description = {

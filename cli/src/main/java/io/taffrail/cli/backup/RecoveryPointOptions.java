@@ -18,7 +18,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** Options that choose a recovery point. */
+/** Adds the options {@code --from} and {@code --at} to a command, which choose a recovery point. */
 final class RecoveryPointOptions {
     @Option(
             names = "--from",

@@ -5,7 +5,7 @@ import java.time.Duration;
 import org.HdrHistogram.ConcurrentHistogram;
 import org.HdrHistogram.Histogram;
 
-/** Latencies in microseconds. Thread-safe. */
+/** Collects the latencies of a benchmark in a histogram, in microseconds. Thread-safe. */
 final class BenchLatencyRecorder {
     private static final long LONGEST_MICROS = Duration.ofMinutes(10).toMillis() * 1000;
 

@@ -4,8 +4,8 @@ package io.taffrail.cli.bench;
 import java.util.SplittableRandom;
 
 /**
- * Values of random letters. They are the same in each run. A few are created once and reused in
- * turn, so that they cost no time during the measurement.
+ * Supplies the record values of a benchmark: random letters that are the same in each run. A few
+ * are created once and reused in turn, so that they cost no time during the measurement.
  */
 final class BenchPayloads {
     private static final int COUNT = 512;

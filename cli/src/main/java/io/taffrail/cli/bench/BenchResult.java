@@ -7,7 +7,7 @@ import java.util.OptionalDouble;
 import org.HdrHistogram.Histogram;
 
 /**
- * Results of a benchmark.
+ * Holds the throughput, latencies and CPU time that one run of {@code taffrail bench} has measured.
  *
  * @param benchmark name of the benchmark
  * @param setup options of the benchmark, as text for users

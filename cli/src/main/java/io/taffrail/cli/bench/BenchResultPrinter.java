@@ -13,7 +13,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.HdrHistogram.Histogram;
 
-/** Printer of benchmark results. */
+/** Prints the result of {@code taffrail bench} as tables or as JSON. */
 final class BenchResultPrinter {
     private static final Map<String, Double> PERCENTILES = percentiles();
 

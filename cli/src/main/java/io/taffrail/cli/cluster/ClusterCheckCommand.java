@@ -33,7 +33,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail cluster check}. */
+/** Implements {@code taffrail cluster check}. */
 @Command(
         name = "check",
         description = {

@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 
-/** {@code taffrail cluster describe}. */
+/** Implements {@code taffrail cluster describe}. */
 @Command(
         name = "describe",
         description = "Show the brokers, the controllers, and the number of topics and partitions.")

@@ -21,7 +21,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code taffrail cluster finalize}. */
+/** Implements {@code taffrail cluster finalize}. */
 @Command(
         name = "finalize",
         description = {

@@ -30,7 +30,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code taffrail cluster health}. */
+/** Implements {@code taffrail cluster health}. */
 @Command(
         name = "health",
         description = {

@@ -18,7 +18,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 
-/** {@code taffrail cluster quorum}. */
+/** Implements {@code taffrail cluster quorum}. */
 @Command(
         name = "quorum",
         description = "Show the controllers' Raft group, as reported by the active controller.")

@@ -25,7 +25,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 
-/** {@code taffrail cluster watch}. */
+/** Implements {@code taffrail cluster watch}. */
 @Command(
         name = "watch",
         description = {

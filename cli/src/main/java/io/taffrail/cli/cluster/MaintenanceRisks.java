@@ -19,7 +19,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What planned work would cost a cluster, as sentences.
+ * Finds the outages that planned work would cause, such as a rolling restart or the removal of
+ * nodes, and states them as sentences for the operator.
  *
  * @param obstacles outages that the operator can avoid by repairing or preparing first
  * @param warnings outages that this cluster has at each restart, even when it is healthy

@@ -10,7 +10,10 @@ import io.taffrail.client.admin.QuorumPeer;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Vote of a controller whose disk was lost. It moves to the node's new disk. */
+/**
+ * Moves the vote of a controller whose disk was lost to the node's new disk. The quorum knows a
+ * member by its node and its disk, so the node does not get its vote back by itself.
+ */
 final class ControllerDiskReplacement {
     /** A controller that answered within this time still runs on its old disk. */
     private static final Duration IN_CONTACT = Duration.ofSeconds(5);

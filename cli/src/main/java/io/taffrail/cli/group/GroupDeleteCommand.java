@@ -18,7 +18,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code taffrail group delete}. */
+/** Implements {@code taffrail group delete}. */
 @Command(
         name = "delete",
         description =

@@ -19,7 +19,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code taffrail group describe}. */
+/** Implements {@code taffrail group describe}. */
 @Command(
         name = "describe",
         description = {

@@ -18,7 +18,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code taffrail group list}. */
+/** Implements {@code taffrail group list}. */
 @Command(
         name = "list",
         description = {

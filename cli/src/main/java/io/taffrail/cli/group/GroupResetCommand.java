@@ -37,7 +37,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail group reset}. */
+/** Implements {@code taffrail group reset}. */
 @Command(
         name = "reset",
         description = {

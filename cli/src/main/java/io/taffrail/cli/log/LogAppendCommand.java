@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.ParseResult;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail log append}: its options. {@link LogAppendRun} does the work. */
+/** Holds the options of {@code taffrail log append}, whose work {@link LogAppendRun} does. */
 @Command(
         name = "append",
         description = {

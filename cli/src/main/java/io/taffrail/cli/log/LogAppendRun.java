@@ -34,8 +34,8 @@ import java.util.concurrent.Executors;
 import java.util.concurrent.ThreadFactory;
 
 /**
- * Run of {@code log append}: locks the log, opens and recovers it, appends lines, waits until they
- * are durable, and reports the result.
+ * Does the work of {@code taffrail log append}: it locks the log, opens and recovers it, appends
+ * the lines, waits until they are durable, and reports the result.
  */
 final class LogAppendRun {
     /**

@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail log cat}. */
+/** Implements {@code taffrail log cat}. */
 @Command(
         name = "cat",
         description = {

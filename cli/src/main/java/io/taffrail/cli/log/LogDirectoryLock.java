@@ -17,11 +17,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Locks that keep a second writer out of a log's directory. Otherwise that writer would truncate
- * and overwrite the first one's files. A server locks its whole data directory, so the log of a
- * server is locked there as well. The operating system holds the locks, so they end with the
- * process. The lock files are never deleted, because two processes could then lock two different
- * files of the same name.
+ * Keeps a second writer out of a log's directory while a command writes there. Otherwise that
+ * writer would truncate and overwrite the first one's files. A server locks its whole data
+ * directory, so the log of a server is locked there as well. The operating system holds the locks,
+ * so they end with the process. The lock files are never deleted, because two processes could then
+ * lock two different files of the same name.
  */
 record LogDirectoryLock(List<FileChannel> channels) implements Closeable {
     static final String FILE_NAME = ".lock";

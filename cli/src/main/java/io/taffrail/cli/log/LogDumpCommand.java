@@ -26,7 +26,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail log dump}. */
+/** Implements {@code taffrail log dump}. */
 @Command(
         name = "dump",
         description = {

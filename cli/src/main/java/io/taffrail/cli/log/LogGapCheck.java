@@ -5,7 +5,10 @@ import io.taffrail.logstore.inspect.LogStep;
 import io.taffrail.logstore.inspect.LogStep.Damage;
 import io.taffrail.logstore.inspect.LogStep.Misplaced;
 
-/** Decisions whether a walk through a log has missed records. */
+/**
+ * Decides whether damage or a misplaced segment, which a command meets while it reads a log's
+ * files, may hide acknowledged records.
+ */
 final class LogGapCheck {
     private LogGapCheck() {}
 

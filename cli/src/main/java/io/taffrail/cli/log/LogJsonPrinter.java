@@ -21,12 +21,12 @@ import java.io.OutputStream;
 import java.nio.ByteBuffer;
 
 /**
- * Printer of JSON, one object per line. A batch has the fields of the message {@code RecordBatch},
- * and {@code segment}, {@code position} and {@code entry_bytes} for its place in the files. Its
- * {@code records} are the decoded {@code Records}. An entry of a transaction also has {@code
- * writer_id}, and a marker has {@code marker}. Every other object has a single field that names its
- * kind: {@code damage}, {@code misplaced}, {@code segment_summary}, {@code finding} or {@code
- * verdict}.
+ * Prints the contents of a log's files as JSON, one object per line. A batch has the fields of the
+ * message {@code RecordBatch}, and {@code segment}, {@code position} and {@code entry_bytes} for
+ * its place in the files. Its {@code records} are the decoded {@code Records}. An entry of a
+ * transaction also has {@code writer_id}, and a marker has {@code marker}. Every other object has a
+ * single field that names its kind: {@code damage}, {@code misplaced}, {@code segment_summary},
+ * {@code finding} or {@code verdict}.
  */
 final class LogJsonPrinter implements LogPrinter {
     private final JsonLines lines;

@@ -26,8 +26,8 @@ import java.time.format.DateTimeFormatter;
 import java.util.Locale;
 
 /**
- * Printer of tables with fixed column widths, because a log may have more rows than fit into
- * memory.
+ * Prints the contents of a log's files as tables. The columns have fixed widths, because a log may
+ * have more rows than fit into memory.
  */
 final class LogTablePrinter implements LogPrinter {
     private static final String BATCH_ROW =

@@ -13,7 +13,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 
-/** {@code taffrail log verify}. */
+/** Implements {@code taffrail log verify}. */
 @Command(
         name = "verify",
         description = {

@@ -11,7 +11,10 @@ import java.nio.file.StandardCopyOption;
 import java.security.KeyPair;
 import java.util.List;
 
-/** Certificate authority for trying things out on this machine. Its own key is never stored. */
+/**
+ * Issues certificates for trying out a secured cluster on this machine. The authority's own key is
+ * never stored.
+ */
 public final class DevCertificateAuthority {
     private final SecretFolder folder;
     private final CertificateAuthority authority;

@@ -9,9 +9,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Supervisor that restarts nodes after they have ended. Waits a few seconds before each restart, so
- * that users can watch how the other nodes continue. A node that ended soon after its start is not
- * restarted, because it would end again.
+ * Restarts the nodes of {@code taffrail dev-cluster} after they have ended. It waits a few seconds
+ * before each restart, so that users can watch how the other nodes continue. A node that ended soon
+ * after its start is not restarted, because it would end again.
  */
 public final class DevClusterSupervisor {
     private static final Duration PAUSE = Duration.ofSeconds(5);

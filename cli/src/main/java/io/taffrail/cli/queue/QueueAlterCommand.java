@@ -13,7 +13,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code taffrail queue alter}. */
+/** Implements {@code taffrail queue alter}. */
 @Command(
         name = "alter",
         description = {

@@ -22,7 +22,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code taffrail queue pause}, {@code resume} and {@code limit}. */
+/** Implements {@code taffrail queue pause}, {@code resume} and {@code limit}. */
 abstract class QueueControlCommand implements Callable<Integer> {
     private final Streams streams;
     private final CliClientFactory connection;

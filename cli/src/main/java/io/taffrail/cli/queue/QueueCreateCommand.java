@@ -20,7 +20,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code taffrail queue create}. */
+/** Implements {@code taffrail queue create}. */
 @Command(
         name = "create",
         description = {

@@ -19,7 +19,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code taffrail queue delete}. */
+/** Implements {@code taffrail queue delete}. */
 @Command(
         name = "delete",
         description = {

@@ -17,7 +17,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code taffrail queue describe}. */
+/** Implements {@code taffrail queue describe}. */
 @Command(
         name = "describe",
         description = {

@@ -31,7 +31,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail queue cancel}, {@code retry} and {@code discard}. */
+/** Implements {@code taffrail queue cancel}, {@code retry} and {@code discard}. */
 abstract class QueueJobCommand implements Callable<Integer> {
     static final String EXIT_CODE =
             "The exit code is 1 if a job stays unchanged, because it is in another state.";

@@ -14,7 +14,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 
-/** {@code taffrail queue list}. */
+/** Implements {@code taffrail queue list}. */
 @Command(
         name = "list",
         description = {

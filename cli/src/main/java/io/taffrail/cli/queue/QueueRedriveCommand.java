@@ -23,7 +23,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail queue redrive}. */
+/** Implements {@code taffrail queue redrive}. */
 @Command(
         name = "redrive",
         description = {

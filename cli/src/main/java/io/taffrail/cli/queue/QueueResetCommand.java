@@ -25,7 +25,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code taffrail queue reset}. */
+/** Implements {@code taffrail queue reset}. */
 @Command(
         name = "reset",
         description = {

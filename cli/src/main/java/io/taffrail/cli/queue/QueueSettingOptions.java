@@ -9,7 +9,7 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.TypeConversionException;
 
-/** Options for the settings of a queue that can change. */
+/** Adds to a command the options for those settings of a work queue that can be altered. */
 final class QueueSettingOptions {
     record Change(UnaryOperator<QueueSettings> function) {}
 

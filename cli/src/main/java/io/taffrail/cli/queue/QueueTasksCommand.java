@@ -33,7 +33,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code taffrail queue tasks}. */
+/** Implements {@code taffrail queue tasks}. */
 @Command(
         name = "tasks",
         description = {

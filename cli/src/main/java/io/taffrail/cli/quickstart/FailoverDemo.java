@@ -16,7 +16,10 @@ import java.util.Locale;
 import java.util.OptionalInt;
 import java.util.function.BooleanSupplier;
 
-/** Demonstration of a failover: kills a leader while a producer is writing, and restarts it. */
+/**
+ * Shows a failover in the quickstart: it kills a leader while a producer is writing, checks that no
+ * record is lost, and restarts the node.
+ */
 final class FailoverDemo {
     private static final String TOPIC = "ticks";
     private static final int RECORDS_BEFORE = 1_000;

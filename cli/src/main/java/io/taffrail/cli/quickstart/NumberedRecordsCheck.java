@@ -14,7 +14,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.BooleanSupplier;
 
-/** Check that all records of a {@link SteadyProducer} are there, once each and in order. */
+/**
+ * Reads back the numbered records of a {@link SteadyProducer}, and checks that all are there, once
+ * each and in order.
+ */
 final class NumberedRecordsCheck {
     private static final Duration WAIT = Duration.ofSeconds(1);
 

@@ -8,7 +8,7 @@ import io.taffrail.model.PlainText;
 import java.io.IOException;
 import java.util.Locale;
 
-/** Output of the quickstart: names each step, its result and how long it took. */
+/** Prints the steps of the quickstart, each with its result and the time that it took. */
 final class QuickstartPrinter {
     private final Streams streams;
 

@@ -13,7 +13,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Steps of the quickstart. */
+/**
+ * Runs the steps of {@code taffrail quickstart}: it starts three nodes, produces a file and reads
+ * it back, and shows a failover.
+ */
 final class QuickstartTour {
     private static final String TOPIC = "quickstart";
 

@@ -28,7 +28,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail broker decommission}. */
+/** Implements {@code taffrail broker decommission}. */
 @Command(
         name = "decommission",
         description = {

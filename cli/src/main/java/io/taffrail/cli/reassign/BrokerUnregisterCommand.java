@@ -14,7 +14,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code taffrail broker unregister}. */
+/** Implements {@code taffrail broker unregister}. */
 @Command(
         name = "unregister",
         description = {

@@ -30,7 +30,7 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail cluster elect}. */
+/** Implements {@code taffrail cluster elect}. */
 @Command(
         name = "elect",
         description = {

@@ -32,8 +32,8 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code taffrail cluster reassign}: its options. {@link ReassignmentRunner} sends the requests and
- * shows the results.
+ * Holds the options of {@code taffrail cluster reassign}, for which {@link ReassignmentRunner}
+ * sends the requests and shows the results.
  */
 @Command(
         name = "reassign",

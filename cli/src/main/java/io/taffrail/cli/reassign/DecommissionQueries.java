@@ -8,7 +8,10 @@ import io.taffrail.client.admin.BrokerSummary;
 import io.taffrail.client.admin.ReassignmentStatus;
 import java.util.List;
 
-/** Questions about decommissionings. They accompany a change, so a failure counts as "none". */
+/**
+ * Asks the cluster which brokers are being decommissioned, and which reassignments take replicas
+ * from them. The answers only accompany another change, so a failed call counts as "none".
+ */
 final class DecommissionQueries {
     private DecommissionQueries() {}
 

@@ -4,7 +4,7 @@ package io.taffrail.cli.reassign;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
 
-/** Roles of nodes that an operator wants to remove. */
+/** Asks the cluster whether a node that an operator wants to remove is also a controller. */
 final class NodeRoles {
     private NodeRoles() {}
 

@@ -10,8 +10,9 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * Progress of reassignments, including finished ones. If a leader does not report bytes, its
- * reassignment counts as 0 % until it is finished.
+ * Computes the overall progress of partition reassignments for a command that waits, including
+ * those that have finished meanwhile. If a leader does not report bytes, its reassignment counts as
+ * 0 % until it is finished.
  */
 final class ReassignmentProgressTracker {
     private static final int LOOKS_UNTIL_STALLED = 30;

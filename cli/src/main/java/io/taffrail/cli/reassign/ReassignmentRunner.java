@@ -20,7 +20,7 @@ import java.util.Map;
 import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
-/** Starts, cancels and shows reassignments. */
+/** Starts, cancels and lists partition reassignments for a command, and prints the results. */
 final class ReassignmentRunner {
     /** Largest number of reassignments in one request. */
     private static final int AT_ONCE = 10_000;

@@ -22,7 +22,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Waits until reassignments are finished. Ctrl-C ends only the waiting, not the reassignments. */
+/**
+ * Waits until partition reassignments are finished, and shows their progress. Ctrl-C ends only the
+ * waiting, not the reassignments.
+ */
 final class ReassignmentWait {
     private static final Duration LOOK_EVERY = Duration.ofMillis(500);
 

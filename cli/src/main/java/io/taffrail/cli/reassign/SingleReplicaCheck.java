@@ -12,7 +12,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Check for moves that leave one of several replicas, as "--to 4" does. */
+/**
+ * Finds reassignments that would leave a partition with only one of its several replicas. An
+ * operator may write "--to 4" to add a broker, but the target must list all that hold the partition
+ * afterwards.
+ */
 final class SingleReplicaCheck {
     private SingleReplicaCheck() {}
 

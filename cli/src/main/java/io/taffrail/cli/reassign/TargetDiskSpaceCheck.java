@@ -17,7 +17,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Check whether the moves that an operator has chosen fit on their targets. */
+/**
+ * Warns if the replicas that an operator wants to move do not fit on the disks of their target
+ * brokers.
+ */
 final class TargetDiskSpaceCheck {
     private TargetDiskSpaceCheck() {}
 

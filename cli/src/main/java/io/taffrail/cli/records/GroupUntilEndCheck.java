@@ -22,9 +22,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * End of {@code consume --group --until-end}: the whole group has passed the offsets at which the
- * partitions ended at the start. The member's own partitions are not enough, because it may get
- * more, such as those of a run that was killed. Used by the thread that polls.
+ * Decides when {@code consume --group --until-end} may stop: once the whole group has passed the
+ * offsets at which the partitions ended when the command started. The member's own partitions are
+ * not enough, because it may get more, such as those of a run that was killed. Used by the thread
+ * that polls.
  */
 final class GroupUntilEndCheck {
     private static final long ASK_EVERY_NANOS = Duration.ofSeconds(1).toNanos();

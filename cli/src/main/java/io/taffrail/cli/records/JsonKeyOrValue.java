@@ -19,7 +19,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Key or value of the object that {@link JsonRecordReader} reads. Its fields may come in any order.
+ * Collects the JSON fields that describe a record's key or value while {@link JsonRecordReader}
+ * reads them, and turns them into the bytes to store. The fields may come in any order.
  */
 final class JsonKeyOrValue {
     private static final Pattern HEX = Pattern.compile("[0-9a-f]{8,}");

@@ -17,8 +17,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * Format for records as JSON of the message {@code ConsumedRecord}, with topic and partition. Bytes
- * are in base64.
+ * Writes consumed records as JSON of the message {@code ConsumedRecord}, with topic and partition.
+ * Bytes are in base64.
  */
 public final class JsonRecordFormat implements RecordFormat {
     private final KeyOrValueFormatter.Both parts;

@@ -16,8 +16,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Key or value of records, in the form that the options choose. It reports the first one that does
- * not fit. For one thread.
+ * Formats the keys or the values of consumed records as the command's options say. It warns of the
+ * first one that does not have the chosen format. For one thread.
  */
 final class KeyOrValueFormatter {
     private final String name;

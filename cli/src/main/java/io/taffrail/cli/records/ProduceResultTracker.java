@@ -13,7 +13,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.LongConsumer;
 
-/** Sender of records that numbers them from 1 and counts the results. Only one thread may send. */
+/**
+ * Sends the records of a command, numbers them from 1, and tracks which were acknowledged, have
+ * failed, or may be stored. Only one thread may send.
+ */
 public final class ProduceResultTracker {
     private static final int MOST_RANGES = 50;
 

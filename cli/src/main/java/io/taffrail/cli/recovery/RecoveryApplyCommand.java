@@ -14,7 +14,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code taffrail recovery apply}. */
+/** Implements {@code taffrail recovery apply}. */
 @Command(
         name = "apply",
         description = {

@@ -15,7 +15,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code taffrail recovery inspect}. */
+/** Implements {@code taffrail recovery inspect}. */
 @Command(
         name = "inspect",
         description = {

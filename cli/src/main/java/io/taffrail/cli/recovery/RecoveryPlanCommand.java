@@ -19,7 +19,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 
-/** {@code taffrail recovery plan}. */
+/** Implements {@code taffrail recovery plan}. */
 @Command(
         name = "plan",
         description = {

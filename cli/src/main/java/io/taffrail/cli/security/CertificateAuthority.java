@@ -37,8 +37,8 @@ import org.bouncycastle.operator.OperatorCreationException;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /**
- * Certificate authority. Its certificates have keys of P-256, and the extensions that strict
- * clients such as Python 3.13 require.
+ * Issues and renews the certificates of a cluster's nodes and clients. They have P-256 keys, and
+ * the extensions that strict clients such as Python 3.13 require.
  */
 public record CertificateAuthority(X509Certificate certificate, PrivateKey key) {
     public static final Duration VALIDITY = Duration.ofDays(3650);

@@ -26,7 +26,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 
-/** {@code taffrail tier list}. */
+/** Implements {@code taffrail tier list}. */
 @Command(
         name = "list",
         description = {

@@ -22,7 +22,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code taffrail tier remove}. */
+/** Implements {@code taffrail tier remove}. */
 @Command(
         name = "remove",
         description = {

@@ -29,7 +29,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code taffrail tier verify}. */
+/** Implements {@code taffrail tier verify}. */
 @Command(
         name = "verify",
         description = {

@@ -3,7 +3,10 @@ package io.taffrail.cli.top;
 
 import io.taffrail.model.PlainText;
 
-/** Line of the view, without control characters, which could garble the terminal. */
+/**
+ * Holds one styled line of {@code taffrail top}. Its text has no control characters, which could
+ * garble the terminal.
+ */
 record TerminalLine(Style style, String text) {
     /** Looks of a line. */
     enum Style {

@@ -14,7 +14,10 @@ import java.util.OptionalDouble;
 import java.util.OptionalLong;
 import java.util.stream.Stream;
 
-/** Row of the lower table: a partition, or a topic with all its partitions. */
+/**
+ * Holds one row of the lower table of {@code taffrail top}: a partition, or a topic with all its
+ * partitions.
+ */
 sealed interface TopRow {
     /** Conditions of a partition, the most serious last. */
     enum Condition {

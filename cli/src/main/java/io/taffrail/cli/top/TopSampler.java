@@ -20,8 +20,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Source of snapshots. It needs only the calls that any broker answers. One thread takes snapshots;
- * another may close the source meanwhile.
+ * Takes the snapshots of the cluster that {@code taffrail top} shows. It needs only calls that any
+ * broker answers. One thread takes snapshots; another may close the sampler meanwhile.
  */
 final class TopSampler implements AutoCloseable {
     /** Limits the load on the broker, which asks the leaders of each topic. */

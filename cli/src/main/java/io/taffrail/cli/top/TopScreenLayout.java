@@ -18,7 +18,7 @@ import java.util.OptionalLong;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Lines of the view, fitted to the size of the terminal. */
+/** Lays out the view of {@code taffrail top} as lines that fit the size of the terminal. */
 final class TopScreenLayout {
     /** Rows for all except the brokers and the lower table. */
     private static final int OTHER_ROWS = 7;

@@ -7,7 +7,8 @@ import io.taffrail.client.admin.TopicDescription;
 import java.util.List;
 
 /**
- * State of the cluster as one broker described it.
+ * Holds the state of the cluster and its topics as one broker described it, for one refresh of
+ * {@code taffrail top}.
  *
  * @param topics all topics, including internal ones, ordered by name
  */

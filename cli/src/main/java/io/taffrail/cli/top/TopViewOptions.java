@@ -12,7 +12,8 @@ import java.util.function.ToDoubleFunction;
 import java.util.stream.Stream;
 
 /**
- * Choices of the user: rows to show, their order, and whether the view is paused.
+ * Holds what the user of {@code taffrail top} has chosen by options and keys: the rows to show,
+ * their order, and whether the view is paused.
  *
  * @param byTopic whether to show topics instead of partitions
  * @param filter text that the names of the shown topics contain

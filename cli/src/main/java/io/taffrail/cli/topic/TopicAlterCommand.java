@@ -34,7 +34,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail topic alter}. */
+/** Implements {@code taffrail topic alter}. */
 @Command(
         name = "alter",
         description = {

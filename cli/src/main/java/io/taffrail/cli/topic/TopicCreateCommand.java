@@ -28,7 +28,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail topic create}. */
+/** Implements {@code taffrail topic create}. */
 @Command(
         name = "create",
         description = {

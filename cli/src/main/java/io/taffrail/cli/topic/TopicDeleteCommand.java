@@ -24,7 +24,7 @@ import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code taffrail topic delete}. */
+/** Implements {@code taffrail topic delete}. */
 @Command(
         name = "delete",
         description =

@@ -16,7 +16,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code taffrail topic describe}. */
+/** Implements {@code taffrail topic describe}. */
 @Command(
         name = "describe",
         description = {

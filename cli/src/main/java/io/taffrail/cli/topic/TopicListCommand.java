@@ -17,7 +17,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code taffrail topic list}. */
+/** Implements {@code taffrail topic list}. */
 @Command(name = "list", description = "List the topics, sorted by name.")
 final class TopicListCommand implements Callable<Integer> {
     private final Streams streams;

@@ -23,7 +23,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code taffrail topic offsets}. */
+/** Implements {@code taffrail topic offsets}. */
 @Command(
         name = "offsets",
         description = {

@@ -32,7 +32,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail topic restore}. */
+/** Implements {@code taffrail topic restore}. */
 @Command(
         name = "restore",
         description = {

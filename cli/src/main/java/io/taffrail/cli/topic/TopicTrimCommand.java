@@ -40,7 +40,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code taffrail topic trim}. */
+/** Implements {@code taffrail topic trim}. */
 @Command(
         name = "trim",
         description = {

@@ -23,7 +23,7 @@ import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 import picocli.CommandLine.TypeConversionException;
 
-/** {@code taffrail transaction abort}. */
+/** Implements {@code taffrail transaction abort}. */
 @Command(
         name = "abort",
         description =

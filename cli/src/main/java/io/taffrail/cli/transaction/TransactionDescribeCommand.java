@@ -18,7 +18,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Parameters;
 
-/** {@code taffrail transaction describe}. */
+/** Implements {@code taffrail transaction describe}. */
 @Command(
         name = "describe",
         description =

@@ -17,7 +17,7 @@ import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code taffrail transaction list}. */
+/** Implements {@code taffrail transaction list}. */
 @Command(
         name = "list",
         description =

@@ -3,7 +3,10 @@ package io.taffrail.client;
 
 import java.time.Duration;
 
-/** Range checks for settings. They throw {@link IllegalArgumentException}. */
+/**
+ * Checks that the durations and numbers in a client's settings are in their allowed ranges. Each
+ * check throws an {@link IllegalArgumentException}.
+ */
 final class SettingRanges {
     /** Longest time accepted. It fits into a {@code long} of nanoseconds. */
     static final Duration LONGEST = Duration.ofDays(36_500);

@@ -13,8 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Latest answer to one question, which all tabs share. The cluster gets the question only when a
- * caller wants a newer answer, and never twice at a time. Thread-safe.
+ * Caches the latest answer to one admin call, which all browser tabs of a console session share. It
+ * asks the cluster only when a caller wants a newer answer, and never twice at a time. Thread-safe.
  */
 public final class CachedAdminQuery<T> {
     private static final Duration OVERDUE = Duration.ofSeconds(3);

@@ -30,7 +30,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Figures of the cluster as one identity may see them. Thread-safe. */
+/**
+ * Caches the cluster's answers for the pages of one console session, so each user sees only what
+ * their identity may see. It also takes the samples for charts and lag trends. Thread-safe.
+ */
 public final class ConsoleClusterCache {
     /** Interval of the samples for charts and trends while no page asks sooner. */
     private static final Duration BACKGROUND = Duration.ofSeconds(10);

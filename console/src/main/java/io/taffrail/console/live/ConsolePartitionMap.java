@@ -13,7 +13,10 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Partitions of all topics, which the cluster keeps up to date through a watch. Thread-safe. */
+/**
+ * Keeps the leaders and replicas of all partitions for the web console, up to date through a watch
+ * of the cluster. The watch opens when a page first asks. Thread-safe.
+ */
 public final class ConsolePartitionMap {
     private static final long RETRY_NANOS = Duration.ofSeconds(2).toNanos();
 

@@ -5,7 +5,10 @@ import io.taffrail.client.TaffrailClient;
 import io.taffrail.model.Clock;
 import java.time.Duration;
 
-/** Client of the cluster with one identity, and its figures. Thread-safe. */
+/**
+ * Holds what the web console keeps for one identity: its client of the cluster, and its cached
+ * answers. Thread-safe.
+ */
 public final class ConsoleSession {
     private final TaffrailClient client;
     private final ConsoleClusterCache monitor;

@@ -17,7 +17,10 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Sessions of a console: one for all visitors, or one for each sign-in. Thread-safe. */
+/**
+ * Creates, finds and expires the sessions of the web console. There is either one for all visitors,
+ * or one for each sign-in. Thread-safe.
+ */
 public final class ConsoleSessions implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ConsoleSessions.class);
     private static final int MOST = 32;

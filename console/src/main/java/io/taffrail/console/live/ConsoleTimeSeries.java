@@ -8,7 +8,10 @@ import java.util.OptionalDouble;
 import java.util.StringJoiner;
 import java.util.stream.Stream;
 
-/** Values of the last quarter of an hour. Not thread-safe. */
+/**
+ * Keeps the values of one metric over the last 15 minutes, for the web console's charts and trends.
+ * Not thread-safe.
+ */
 final class ConsoleTimeSeries {
     private static final long SPAN_MS = Duration.ofMinutes(15).toMillis();
 

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Rates of the topics, from the differences of their counters, and the history of their sum.
- * Thread-safe.
+ * Computes the records and bytes per second of each topic from successive samples of its counters,
+ * and keeps the history of their sum for the web console's charts. Thread-safe.
  */
 public final class TopicThroughput {
     private static final Duration SPACING = Duration.ofMillis(1_500);

@@ -5,7 +5,9 @@ import io.taffrail.client.TaffrailException;
 import io.taffrail.console.live.CachedAdminQuery;
 import io.taffrail.console.web.ConsoleRequestException;
 
-/** Translator of failures to what a page says. */
+/**
+ * Translates an exception to the HTTP status and the sentence that a page of the web console shows.
+ */
 public final class ConsoleErrorTranslator {
     private ConsoleErrorTranslator() {}
 

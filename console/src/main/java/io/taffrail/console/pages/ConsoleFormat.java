@@ -14,7 +14,7 @@ import java.util.Locale;
 import java.util.Map;
 import java.util.OptionalLong;
 
-/** Figures, names and links as the templates write them. */
+/** Formats numbers, sizes, times, names and links for the templates of the web console. */
 public final class ConsoleFormat {
     public static final String UNKNOWN = "–";
 

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 
-/** Pages and forms of the single jobs of a work queue. */
+/**
+ * Serves the web console's pages and forms that list, show and change the single jobs of a work
+ * queue.
+ */
 final class ConsoleJobPages {
     private static final int ROWS = 100;
 

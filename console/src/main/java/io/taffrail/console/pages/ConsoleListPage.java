@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Page of a long list.
+ * Holds the part of a long list that one page of the web console shows.
  *
  * @param number from 1
  * @param first index of the first item in the whole list

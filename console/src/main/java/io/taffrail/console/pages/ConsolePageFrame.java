@@ -12,7 +12,11 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Parts that all pages have. For the thread of one request. */
+/**
+ * Gives the templates what every page of the web console needs: the navigation, the user and their
+ * rights, the cluster's name, and whether the figures are out of date. For the thread of one
+ * request.
+ */
 public final class ConsolePageFrame {
     private final String path;
     private final String user;

@@ -19,7 +19,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Request of a user with a session. For one thread. */
+/**
+ * Gives the handler of a console page one HTTP request with the user's session. The handler reads
+ * the cluster's figures through it, and answers with a template. For one thread.
+ */
 record ConsolePageRequest(
         ConsoleExchange exchange, ConsoleSession session, ConsolePageFrame frame) {
     /** Age of the state of nodes, so that a dead one shows within two seconds. */

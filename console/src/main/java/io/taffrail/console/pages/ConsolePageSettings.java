@@ -3,5 +3,5 @@ package io.taffrail.console.pages;
 
 import io.taffrail.console.values.TopicTypes;
 
-/** Settings of the console that the pages depend on. */
+/** Holds the settings of the web console that its pages depend on. */
 public record ConsolePageSettings(String clusterName, boolean readOnly, TopicTypes types) {}

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Table of the pages and forms. It finds the session of a request, and turns failures into pages.
- * Thread-safe.
+ * Maps the paths of the web console to the handlers of its pages and forms. It finds the session of
+ * a request, and turns failures into error pages. Thread-safe.
  */
 public final class ConsoleRouter implements ConsoleHttpHandler.Pages {
     private static final Logger LOG = LoggerFactory.getLogger(ConsoleRouter.class);

@@ -6,7 +6,10 @@ import gg.jte.TemplateEngine;
 import gg.jte.output.StringOutput;
 import java.util.Map;
 
-/** Templates, which the build compiles. They escape all values for their place in the HTML. */
+/**
+ * Renders the web console's jte templates, which the build compiles. They escape all values for
+ * their place in the HTML.
+ */
 final class ConsoleTemplates {
     private static final TemplateEngine ENGINE =
             TemplateEngine.createPrecompiled(

@@ -14,7 +14,10 @@ import java.util.StringJoiner;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Sums of a group for its page. */
+/**
+ * Computes what the web console's page of a consumer group shows beside its description: the total
+ * lag, the topics, and each member's partitions.
+ */
 public record GroupPageSummary(GroupDescription described) {
     private static final int PARTITIONS_NAMED = 32;
 

@@ -4,7 +4,8 @@ package io.taffrail.console.pages;
 import java.util.Optional;
 
 /**
- * Figures for a part of a page.
+ * Holds the figures for a section of a console page that can be shown without them, or the text
+ * that explains why they are missing.
  *
  * @param absence text that stands in their place if there are none
  */

@@ -15,8 +15,8 @@ import java.io.IOException;
 import java.io.OutputStream;
 
 /**
- * File with the matches of a query. An incomplete one fails in the browser, and {@code produce}
- * refuses its last line.
+ * Sends the records that match a query to the browser as a file. An incomplete file must not look
+ * complete, so its download fails in the browser, and {@code produce} refuses its last line.
  */
 record RecordDownload(ConsolePageRequest visit, RecordQuery query, RecordExport export) {
     void send() throws IOException {

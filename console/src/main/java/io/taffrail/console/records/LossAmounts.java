@@ -7,7 +7,10 @@ import java.util.Collection;
 import java.util.Locale;
 import java.util.Map;
 
-/** Upper bounds of what a change destroys. Pure. */
+/**
+ * Adds up and words the upper bounds of how many records a change would destroy. An amount may be
+ * unknown, because a leader has not answered. Pure.
+ */
 final class LossAmounts {
     /** Bound of an amount or of a log that a leader has not told. Sums and minima keep it right. */
     static final long UNKNOWN = Long.MAX_VALUE;

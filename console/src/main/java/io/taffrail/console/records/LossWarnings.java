@@ -28,9 +28,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
 /**
- * What a change would destroy, as sentences for the command line and the console. A change needs
- * the user's consent exactly if it has a sentence. {@link RetentionLossForecast} has those of a
- * topic's settings. For any thread that may block.
+ * Says in sentences what a trim or a deletion would destroy, for the command line and the web
+ * console. A change needs the user's consent exactly if it has such a sentence. {@link
+ * RetentionLossForecast} has those for a change of a topic's settings. For any thread that may
+ * block.
  */
 public final class LossWarnings {
     private LossWarnings() {}

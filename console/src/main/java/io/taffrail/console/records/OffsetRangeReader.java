@@ -13,7 +13,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Reader of ranges in bounded memory. For one thread. */
+/**
+ * Reads the records in given offset ranges for the web console. It reads only a few partitions at a
+ * time, to bound its memory. For one thread.
+ */
 public final class OffsetRangeReader implements AutoCloseable {
     /** Limits memory, because each partition may exceed its share of the buffer by one batch. */
     static final int PARTITIONS_AT_ONCE = 16;

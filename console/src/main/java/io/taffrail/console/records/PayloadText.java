@@ -14,7 +14,8 @@ import java.util.HexFormat;
 import java.util.Optional;
 
 /**
- * Key, value or header as text for a page.
+ * Holds a record's key, value or header as the web console shows it: as text, JSON or hex, and
+ * shortened if it is long.
  *
  * @param label name of the form, or the reason for a misfit
  * @param size number of all bytes

@@ -15,7 +15,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** What a change takes from a work queue, in the form of {@link LossWarnings}. Pure. */
+/**
+ * Says in sentences, as {@link LossWarnings} does, which jobs and dead letters a work queue would
+ * lose by a change. Pure.
+ */
 public final class QueueLossWarnings {
     private QueueLossWarnings() {}
 

@@ -28,10 +28,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * What the queues and groups of a topic lose with its records. It covers those that the caller may
- * describe. A failed question becomes a sentence, so that it needs consent but prevents nothing: a
- * trim must be able to free the full disk that has stopped the coordinators. For any thread that
- * may block.
+ * Says in sentences what the queues and consumer groups of a topic would lose with its records. It
+ * covers those that the caller may describe. A failed call becomes a sentence too, so that it needs
+ * consent but prevents nothing: a trim must be able to free the full disk that has stopped the
+ * coordinators. For any thread that may block.
  */
 public final class ReaderLossWarnings {
     /** Most queues, and most groups, that are described and named. The others are counted. */

@@ -20,8 +20,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Search for a text in records, as the list or the page of a record shows them. Without a message
- * type or a chosen form, it also searches the bytes. It ignores the case of A to Z.
+ * Tests whether a record contains the text that a user of the web console searches for, as the list
+ * or the page of a record would show it. Without a message type or a chosen format, it also
+ * searches the raw bytes. It ignores the case of A to Z.
  */
 public final class RecordTextFilter implements Predicate<ConsumerRecord> {
     private static final int LONGEST = 200;

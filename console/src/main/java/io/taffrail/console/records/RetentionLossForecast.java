@@ -23,7 +23,8 @@ import java.util.Set;
 import java.util.stream.Stream;
 
 /**
- * Records that a change of a topic's settings would give up.
+ * Predicts which records a topic would lose by a change of its settings, such as a shorter
+ * retention, so that the user can be asked first.
  *
  * @param records number of those that go at once, or empty if a leader does not answer
  * @param sentence the same for the user, with the cause

@@ -16,7 +16,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Offsets that a query covers at one time.
+ * Holds the offset range in each partition that a {@link RecordQuery} covers at one moment, and
+ * what had to be left out.
  *
  * @param missing partitions that are left out, because their leaders did not answer
  * @param held offsets that are left out, because they follow the start of an open transaction

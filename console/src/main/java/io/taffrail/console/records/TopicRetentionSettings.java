@@ -12,7 +12,8 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * Settings of a topic that decide which records stay.
+ * Holds the retention and compaction settings of a topic, to compare what it keeps before and after
+ * a change.
  *
  * @param ms retention by age, or {@link Long#MAX_VALUE}
  * @param bytes retention by size, or {@link Long#MAX_VALUE}

@@ -7,7 +7,10 @@ import java.math.BigInteger;
 import java.util.Optional;
 import java.util.Set;
 
-/** Reader of keys or values in one form. Thread-safe. */
+/**
+ * Decodes the bytes of record keys or values for display, in one {@link PayloadFormat}.
+ * Thread-safe.
+ */
 public record PayloadDecoder(PayloadFormat form, Optional<MessageType> type) {
     public static final PayloadDecoder AUTO =
             new PayloadDecoder(PayloadFormat.AUTO, Optional.empty());

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.console.values;
 
-/** Way to read the bytes of a key or a value. */
+/** Names the ways in which the bytes of a record's key or value can be interpreted for display. */
 public enum PayloadFormat {
     /** The message type if there is one. Otherwise text, field numbers or hex, whichever fits. */
     AUTO,

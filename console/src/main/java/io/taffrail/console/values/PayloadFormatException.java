@@ -4,7 +4,10 @@ package io.taffrail.console.values;
 import com.google.common.base.Ascii;
 import io.taffrail.model.PlainText;
 
-/** Failure because bytes or JSON do not have the expected form. The message is for the user. */
+/**
+ * Reports that the bytes or the JSON of a key or value do not have the expected format. The message
+ * is for the user.
+ */
 public final class PayloadFormatException extends Exception {
     private static final long serialVersionUID = 1;
     private static final int MAX_CHARACTERS = 400;

@@ -14,9 +14,9 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Check of JSON against a message type. Protobuf's parser for Java guesses where those of other
- * languages refuse: it takes 30 February for a day in March, and a list for its only item. All
- * other mistakes are left to it.
+ * Checks JSON against a protobuf message type before it is parsed. Protobuf's parser for Java
+ * guesses where those of other languages refuse: it takes 30 February for a day in March, and a
+ * list for its only item. All other mistakes are left to that parser.
  */
 record ProtobufJsonCheck(TypeRegistry types) {
     private static final Pattern TIMESTAMP =

@@ -16,8 +16,9 @@ import java.util.Locale;
 import java.util.Set;
 
 /**
- * Check that bytes are a message of a type. Protobuf's parser accepts most messages of other types
- * too, and its JSON then leaves their fields out. For one value.
+ * Checks that bytes are a protobuf message of a given type. Parsing alone would not show that:
+ * protobuf's parser accepts most messages of other types too, and its JSON then leaves their fields
+ * out. An instance serves one value.
  */
 final class ProtobufTypeCheck {
     private final WireReader wire = new WireReader();

@@ -16,8 +16,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Writer of a protobuf message without a schema, as JSON whose keys are the field numbers. The wire
- * does not say whether bytes are a text or a message, so that is a guess. For one value.
+ * Prints a protobuf message without its schema, as JSON whose keys are the field numbers. The wire
+ * format does not say whether bytes are a text or a nested message, so that is a guess. An instance
+ * serves one value.
  */
 final class SchemalessProtobufPrinter {
     /** Largest number that all readers of JSON keep exactly. */

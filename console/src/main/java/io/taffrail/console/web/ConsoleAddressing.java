@@ -11,7 +11,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Way by which browsers reach the console.
+ * Describes how browsers reach the web console: its host names, the prefix of its paths, the
+ * trusted proxies, and an optional access key in the address.
  *
  * @param hosts names beside those of loopback
  * @param path prefix of all addresses, such as {@code /taffrail}, or an empty text

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 
-/** Scripts, styles and the icon, from the class path. Thread-safe. */
+/** Serves the web console's scripts, styles and icon from the class path. Thread-safe. */
 final class ConsoleAssets {
     private record Asset(String type, String content, String tag) {}
 

@@ -27,8 +27,9 @@ import org.eclipse.jetty.util.Callback;
 import org.eclipse.jetty.util.Fields;
 
 /**
- * Request and its response, for the one thread that handles them. Nothing waits for the browser
- * until it is {@linkplain #admit admitted}.
+ * Wraps one HTTP request to the web console and its response, for the one thread that handles them.
+ * Nothing waits for the browser until the request has a session and is {@linkplain #admit
+ * admitted}.
  */
 public final class ConsoleExchange {
     private static final int FORM_FIELDS = 100;

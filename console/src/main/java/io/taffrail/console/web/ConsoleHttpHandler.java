@@ -16,7 +16,8 @@ import org.eclipse.jetty.util.Promise;
 import org.eclipse.jetty.util.thread.Invocable.InvocationType;
 
 /**
- * Handler of all requests: it adds the protective headers, checks the request, and passes it on.
+ * Receives all HTTP requests of the web console from Jetty. It adds the security headers, checks
+ * the origin and the access key, and passes the request on to the pages.
  */
 public final class ConsoleHttpHandler extends Handler.Abstract {
     private static final Map<String, String> HEADERS =

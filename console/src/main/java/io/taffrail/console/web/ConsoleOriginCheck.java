@@ -9,8 +9,9 @@ import java.util.Set;
 import java.util.function.Function;
 
 /**
- * Checks that a request comes from the console's own pages. Any other page can make a browser send
- * requests here, also under a name of its own that resolves to this machine.
+ * Checks by the headers Host and Origin that a request comes from the web console's own pages. Any
+ * other page can make a browser send requests here (CSRF), also under a name of its own that
+ * resolves to this machine (DNS rebinding).
  */
 public final class ConsoleOriginCheck {
     private final Set<String> hosts = new HashSet<>(Set.of("localhost", "127.0.0.1", "::1"));

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.console.web;
 
-/** Request that is not carried out. The message is for the user. */
+/**
+ * Ends a request that the web console does not carry out, with an HTTP status and a message for the
+ * user.
+ */
 public final class ConsoleRequestException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

@@ -14,8 +14,8 @@ import java.util.OptionalInt;
 import java.util.stream.Collectors;
 
 /**
- * Parameters of a query or a form. One that is missing counts as empty. Wrong ones throw a {@link
- * ConsoleRequestException}.
+ * Reads the parameters of a query string or a form in the web console. One that is missing counts
+ * as empty. A wrong one throws a {@link ConsoleRequestException}.
  */
 public record HttpParameters(Map<String, String> values) {
     public String raw(String name) {

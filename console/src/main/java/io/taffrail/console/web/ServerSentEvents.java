@@ -6,7 +6,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** Response with server-sent events. */
+/** Writes server-sent events to a browser, as the response to one request. */
 public final class ServerSentEvents implements AutoCloseable {
     private final OutputStream out;
 

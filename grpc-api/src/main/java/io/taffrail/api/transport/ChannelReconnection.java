@@ -5,9 +5,9 @@ import io.grpc.ConnectivityState;
 import io.grpc.ManagedChannel;
 
 /**
- * Rules for connecting again to a node that may have restarted with another address under the same
- * name, as a pod does. Often nothing answers at the old address, so an attempt there takes the
- * whole timeout. Thread-safe.
+ * Makes a gRPC channel look up a node's name again when it reconnects. The node may have restarted
+ * with another address under the same name, as a pod does. Often nothing answers at the old
+ * address, so an attempt there would take the whole timeout. Thread-safe.
  */
 public final class ChannelReconnection {
     private ChannelReconnection() {}

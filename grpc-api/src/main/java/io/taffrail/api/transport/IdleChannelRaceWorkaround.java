@@ -11,10 +11,10 @@ import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 
 /**
- * Workaround for a race in grpc-java 1.85. A channel that becomes idle forgets its name resolution
- * (pull request 12832). A call that another thread creates in that moment throws when it starts.
- * {@link ChannelReconnection} makes channels idle at each failure, so this happens in failovers.
- * The call has sent nothing then, and this interceptor replaces it. Thread-safe.
+ * Works around a race in grpc-java 1.85. A channel that becomes idle forgets its name resolution
+ * (pull request 12832), and a call that another thread creates in that moment throws when it
+ * starts. {@link ChannelReconnection} makes channels idle at each failure, so this happens in
+ * failovers. The call has sent nothing then, and this interceptor replaces it. Thread-safe.
  */
 final class IdleChannelRaceWorkaround implements ClientInterceptor {
     private static final String MESSAGE = "Resolution is pending";

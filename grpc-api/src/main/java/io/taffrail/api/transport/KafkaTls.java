@@ -7,7 +7,8 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 
 /**
- * What a node lends to the server of Kafka's protocol in its process. Thread-safe.
+ * Gives the Kafka gateway inside a node that node's TLS certificate, and its check of client
+ * certificates. Thread-safe.
  *
  * @param shown returns the certificate that the node shows to clients
  */

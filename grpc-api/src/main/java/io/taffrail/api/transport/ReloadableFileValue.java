@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Value that is made from files, and made again when their content changes. Compares the content,
- * because Kubernetes replaces files through symbolic links. Thread-safe.
+ * Holds a value that is loaded from files, such as a certificate, and loads it again when they
+ * change. It compares their content, because Kubernetes replaces files through symbolic links.
+ * Thread-safe.
  */
 public final class ReloadableFileValue<T> implements Supplier<T> {
     /** Function that reads the files. The message of its exception is for the operator. */

@@ -17,7 +17,10 @@ import io.taffrail.model.access.PrincipalRights;
 import io.taffrail.model.access.Quota;
 import java.util.concurrent.CompletableFuture;
 
-/** Calls for the cluster's rules, quotas and users, with the rights of a caller. */
+/**
+ * Makes the Kafka gateway's calls that read and change the cluster's access rules, quotas and
+ * users. Each call has the rights of the given {@link GatewayCaller}.
+ */
 public final class GatewayAccessCalls {
     /** Limit of AlterAccess. */
     public static final int ITEMS_IN_A_CALL = 1_000;

@@ -26,8 +26,9 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Connections to the bootstrap brokers. All calls go to one of them while it works, so a client
- * sees its own changes. That broker forwards requests to leaders. Thread-safe.
+ * Holds the gRPC channels from a separate Kafka gateway to its bootstrap brokers. All calls go to
+ * one broker while it works, so a client sees its own changes. That broker forwards requests to the
+ * leaders. Thread-safe.
  */
 public final class GatewayBrokerChannels implements AutoCloseable {
     private static final int CONNECT_TIMEOUT_MS = 3_000;

@@ -11,7 +11,10 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import java.util.concurrent.CompletionException;
 
-/** Translator of all ways in which a call can fail into one type. */
+/**
+ * Turns every way in which the Kafka gateway's call to the cluster can fail into a {@link
+ * LogFailure}, and says which failures are transient.
+ */
 public final class GatewayCallFailures {
     private GatewayCallFailures() {}
 

@@ -23,8 +23,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Identity with which the gateway calls the cluster, and the thread that gets the answers.
- * Immutable.
+ * Makes the Kafka gateway's gRPC calls to the cluster under one identity, such as that of a
+ * signed-in client, and delivers the answers on one thread. Immutable.
  */
 public final class GatewayCaller {
     private static final Metadata.Key<String> AUTHORIZATION =

@@ -10,9 +10,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.ObjLongConsumer;
 
 /**
- * Credit and memory of one connection's slots. A slot with a backlog gets credit only with memory
- * for its records, and connections wait for that in turn. A slot at the end of its log reserves
- * nothing, because most stay idle. For the connection's thread.
+ * Decides how many bytes the broker may send for each partition that one Kafka connection reads,
+ * and reserves the memory for them. A partition with a backlog gets credit only together with
+ * memory for its records, and connections wait for that in turn. A partition at the end of its log
+ * reserves nothing, because most stay idle. For the connection's thread.
  */
 final class GatewayFetchCredit {
     /** Memory of a connection above which it reads no further ahead. */

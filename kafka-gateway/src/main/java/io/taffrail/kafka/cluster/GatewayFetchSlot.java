@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Position of one connection in one partition, with the records that have arrived for it. For the
- * connection's thread.
+ * Holds the position of one Kafka connection in one partition, with the records that were read
+ * ahead for it. For the connection's thread.
  */
 public final class GatewayFetchSlot {
     /**

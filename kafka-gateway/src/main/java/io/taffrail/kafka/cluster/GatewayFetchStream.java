@@ -37,9 +37,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * Fetch stream of one connection, with a slot for each partition. It reads ahead of the client. Its
- * records are a cache: they are dropped when memory is short or the client asks for another offset,
- * and read again on demand. For the caller's thread.
+ * Reads records from the cluster for one Kafka connection, on one Fetch stream with a {@link
+ * GatewayFetchSlot} for each partition. It reads ahead of the client. Its records are only a cache:
+ * they are dropped when memory is short or the client asks for another offset, and read again on
+ * demand. For the thread of its {@link GatewayCaller}.
  */
 public final class GatewayFetchStream implements AutoCloseable {
     /** Small enough that the next response is in flight while one is converted. */

@@ -19,7 +19,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** Questions about groups that need several calls. */
+/**
+ * Asks the cluster about consumer groups and their committed offsets for the Kafka gateway. An
+ * answer may need several calls, such as one for each page.
+ */
 public final class GatewayGroupQueries {
     private static final int PAGE_SIZE = 5_000;
 

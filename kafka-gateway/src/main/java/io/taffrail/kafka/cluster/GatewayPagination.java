@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Reader of all pages of a list. */
+/**
+ * Fetches all pages of a list from the cluster for the Kafka gateway, one after the other, and
+ * joins their items.
+ */
 public record GatewayPagination<P, T>(
         Function<String, CompletableFuture<P>> call,
         Function<P, List<T>> items,

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Produce stream of one connection, with an {@link PartitionAppendQueue} for each partition. For
- * the caller's thread.
+ * Writes the batches of one Kafka connection to the cluster, on one Produce stream with an {@link
+ * PartitionAppendQueue} for each partition. For the thread of its {@link GatewayCaller}.
  */
 public final class GatewayProduceStream implements AutoCloseable {
     /** A slot cannot be closed, so a stream with this many is replaced. A broker allows 10,000. */

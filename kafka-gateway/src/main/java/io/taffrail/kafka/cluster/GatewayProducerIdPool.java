@@ -12,8 +12,9 @@ import java.util.Iterator;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Pool of the producer ids under which batches of producers without idempotence are written.
- * Connections reuse them, because brokers remember each id for days. Thread-safe.
+ * Lends producer ids to Kafka connections whose producers are not idempotent, so that the gateway's
+ * own retries are stored once. Connections reuse the ids, because brokers remember each one for
+ * days. Thread-safe.
  */
 public final class GatewayProducerIdPool {
     private static final int MAX_FREE = 4_096;

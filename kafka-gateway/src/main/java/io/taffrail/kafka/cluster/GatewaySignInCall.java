@@ -12,7 +12,10 @@ import io.taffrail.api.v1.SignInResponse;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Call in which a broker checks the credential of one client. For that client's thread. */
+/**
+ * Relays the credential of one Kafka client to a broker, which checks it. The call stays open for
+ * the second message of SCRAM. For that client's thread.
+ */
 public final class GatewaySignInCall {
     private final ClientCall<SignInRequest, SignInResponse> call;
     private CompletableFuture<SignInResponse> answer = new CompletableFuture<>();

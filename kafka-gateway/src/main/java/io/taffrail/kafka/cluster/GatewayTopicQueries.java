@@ -23,7 +23,10 @@ import io.taffrail.model.cluster.FeatureLevel;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Questions about topics that need several calls. */
+/**
+ * Asks the cluster about topics, their settings and their leaders for the Kafka gateway. An answer
+ * may need several calls, such as one for each page.
+ */
 public final class GatewayTopicQueries {
     /** Limit of WatchTopics and of a page. */
     private static final int NAMES_IN_A_CALL = 5_000;

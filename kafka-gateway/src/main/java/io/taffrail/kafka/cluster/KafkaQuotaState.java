@@ -5,9 +5,10 @@ import io.taffrail.api.v1.QuotaNotice;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What the broker has said about the quota of one connection's client. The broker counts, but does
- * not delay the gateway's calls: they would hold memory that all clients share, and the client
- * would send its records again after a timeout. The connection pauses instead. Thread-safe.
+ * Remembers what the broker has said about the quota of one Kafka connection's client, and how long
+ * the connection must pause. The broker counts the gateway's calls, but does not delay them: they
+ * would hold memory that all clients share, and the client would send its records again after a
+ * timeout. The connection pauses instead. Thread-safe.
  */
 public final class KafkaQuotaState {
     private volatile long untilNanos = System.nanoTime();

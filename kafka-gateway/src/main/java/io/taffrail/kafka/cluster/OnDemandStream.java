@@ -12,8 +12,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Produce or Fetch stream, which is opened on demand. Merges the small requests of one turn, and
- * reads all responses at once. For the caller's thread.
+ * Wraps a Produce or Fetch stream from the Kafka gateway to a broker, which it opens at the first
+ * request, and again after it has ended. It merges the small requests of one turn of the event loop
+ * into one message, and reads all responses as soon as they arrive. For the thread of its {@link
+ * GatewayCaller}.
  */
 final class OnDemandStream<Q, R> {
     private final GatewayCaller caller;

@@ -20,9 +20,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Batches of one connection for one partition, in their order. They outlast their slot, so a
- * renewed stream or a new leader fails none. A batch without a producer id gets the connection's,
- * which lets the leader recognise a second attempt. For the connection's thread.
+ * Sends the batches of one Kafka connection to one partition, in order, and retries them. They
+ * outlast their slot on the Produce stream, so a renewed stream or a new leader fails none. A batch
+ * without a producer id gets that of the connection, which lets the leader recognise a second
+ * attempt. For the connection's thread.
  */
 final class PartitionAppendQueue {
     private static final Backoff PAUSES =

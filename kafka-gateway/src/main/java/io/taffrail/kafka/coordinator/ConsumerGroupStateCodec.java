@@ -21,9 +21,9 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Fields of a group of the newer protocol in {@link GroupStateCodec}. Members mostly have the same
- * subscription and topics, so a member repeats them only if they differ from those of the one
- * before it.
+ * Encodes and decodes the state of a group with Kafka's newer consumer protocol (KIP-848), as a
+ * part of {@link GroupStateCodec}. Members mostly have the same subscription and topics, so a
+ * member repeats them only if they differ from those of the one before it.
  */
 final class ConsumerGroupStateCodec {
     private ConsumerGroupStateCodec() {}

@@ -10,7 +10,8 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Brokers that have registered an address for one listener.
+ * Shows Kafka's clients the cluster's own brokers, when the gateway runs inside the nodes. It
+ * includes only the brokers that have registered an address for one Kafka listener.
  *
  * @param listener its name; empty for kafka.listen
  */

@@ -18,7 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Calls that take, renew and return the leases of groups. For the coordinator's thread.
+ * Makes the calls with which a gateway takes, renews and returns the lease of a Kafka group, which
+ * is its right to coordinate that group. For the coordinator's thread.
  *
  * @param holder address of this gateway
  * @param report describes the members of a group for the cluster's tools

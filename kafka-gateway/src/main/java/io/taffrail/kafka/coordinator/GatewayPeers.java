@@ -3,7 +3,10 @@ package io.taffrail.kafka.coordinator;
 
 import io.taffrail.api.v1.WatchTopicsResponse;
 
-/** Source of the brokers that Kafka's clients see. Thread-safe. */
+/**
+ * Supplies the list of brokers that Kafka's clients see in their metadata: the cluster's nodes, or
+ * separate gateways. Thread-safe.
+ */
 public interface GatewayPeers {
     KafkaBrokerTopology.Node self();
 

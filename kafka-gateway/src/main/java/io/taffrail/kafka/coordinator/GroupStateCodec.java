@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Encoding of a group for the next holder of its lease: a version, and then the fields in the order
- * of {@link #write}, as protobuf's values without tags.
+ * Encodes and decodes the members and assignments of a Kafka group, so that the next gateway that
+ * holds the group's lease can continue with them. The format is a version, and then the fields in
+ * the order of {@link #write}, as protobuf's values without tags.
  */
 final class GroupStateCodec {
     /** Limit of LeaseGroupRequest.handover. */

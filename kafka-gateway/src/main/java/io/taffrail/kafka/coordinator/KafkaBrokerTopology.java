@@ -9,8 +9,9 @@ import java.util.Set;
 import java.util.stream.IntStream;
 
 /**
- * Brokers as Kafka's clients see them at one moment. Each serves every partition, so their views
- * need not agree.
+ * Lists the brokers as Kafka's clients see them at one moment, and chooses among them the
+ * controller and a group's coordinator. Each of them serves every partition, so their views need
+ * not agree.
  *
  * @param all also those that are known to be down, so that only their clients move
  * @param alive at least one of them

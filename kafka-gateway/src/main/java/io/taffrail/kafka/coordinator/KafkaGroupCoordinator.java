@@ -41,9 +41,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Coordinator of the groups whose members join at this gateway: runs the members' requests on the
- * groups that {@link LeaseKeeper} holds. Thread-safe; all state belongs to one thread, which also
- * completes the futures.
+ * Acts as Kafka's group coordinator for the groups whose members join at this gateway. It runs
+ * their joins, heartbeats and commits on the groups for which {@link LeaseKeeper} holds the
+ * cluster's lease. Thread-safe; all state belongs to one thread, which also completes the futures.
  */
 public final class KafkaGroupCoordinator {
     /** Result of a commit: the broker's answer, unless the group has refused it. */

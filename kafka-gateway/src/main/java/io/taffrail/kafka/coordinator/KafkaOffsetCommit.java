@@ -17,7 +17,8 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Positions to store.
+ * Holds the offsets that a Kafka client wants to commit for a group, alone or in a transaction, and
+ * decides whether the group allows it.
  *
  * @param generation below 0 from a program that is no member
  * @param writer present if they take effect with its transaction

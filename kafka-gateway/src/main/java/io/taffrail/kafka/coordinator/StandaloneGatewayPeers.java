@@ -13,7 +13,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.stream.IntStream;
 
 /**
- * Gateways that run as processes of their own. The id of each is its index in their list.
+ * Shows Kafka's clients the gateways as their brokers, when gateways run as processes of their own,
+ * and probes which of them are alive. The broker id of each is its index in their list.
  * Thread-safe.
  */
 public final class StandaloneGatewayPeers implements GatewayPeers {

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Members of a group in the order of their joining, and the protocols that they have in common. */
+/**
+ * Holds the members of a {@link ClassicGroup} in the order in which they joined. It checks who is a
+ * member, and chooses an assignment protocol that all of them support.
+ */
 final class ClassicGroupMembers {
     private final Map<String, ClassicMember> byId = new LinkedHashMap<>();
     private final Map<String, ClassicMember> byInstance = new HashMap<>();

@@ -3,7 +3,10 @@ package io.taffrail.kafka.group;
 
 import java.util.List;
 
-/** State of a group of the classic protocol at one moment. */
+/**
+ * Holds a snapshot of a group with Kafka's classic rebalance protocol: its state, generation,
+ * leader and members.
+ */
 public record ClassicGroupView(
         ClassicGroup.State state,
         int generation,

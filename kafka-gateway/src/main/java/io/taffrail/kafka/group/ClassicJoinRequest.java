@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Content of a request to join.
+ * Holds what a member sends in Kafka's JoinGroup request: its timeouts, and the assignment
+ * protocols that it supports.
  *
  * @param protocols strategies of assignment, the preferred one first
  * @param expectsId whether the client can fetch an id before it joins (KIP-394)

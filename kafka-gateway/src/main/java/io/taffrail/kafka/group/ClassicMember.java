@@ -4,7 +4,10 @@ package io.taffrail.kafka.group;
 import com.google.protobuf.ByteString;
 import java.util.function.Consumer;
 
-/** Member of a group, with its requests that wait for other members. */
+/**
+ * Holds the state of one member of a {@link ClassicGroup}: its session, its assignment, and its
+ * JoinGroup or SyncGroup request that waits for the other members.
+ */
 final class ClassicMember {
     final KafkaMemberIdentity identity;
     ClassicJoinRequest terms;

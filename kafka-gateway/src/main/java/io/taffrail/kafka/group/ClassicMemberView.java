@@ -3,7 +3,10 @@ package io.taffrail.kafka.group;
 
 import com.google.protobuf.ByteString;
 
-/** State of a member at one moment, with its metadata for the group's protocol. */
+/**
+ * Holds a snapshot of one member of a {@link ClassicGroup}, with its assignment and its metadata
+ * for the protocol that the group has chosen.
+ */
 public record ClassicMemberView(
         KafkaMemberIdentity identity,
         ClassicJoinRequest terms,

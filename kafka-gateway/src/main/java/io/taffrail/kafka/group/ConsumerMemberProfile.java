@@ -5,7 +5,8 @@ import io.taffrail.model.group.Assignor;
 import java.util.Optional;
 
 /**
- * What a member of the newer protocol has said about itself.
+ * Holds what a member with Kafka's newer consumer protocol (KIP-848) has said about itself in its
+ * heartbeats so far.
  *
  * @param rack an empty text if it has none
  * @param rebalanceTimeoutMs time in which it must give up partitions

@@ -9,7 +9,8 @@ import java.util.Set;
 import java.util.UUID;
 
 /**
- * Heartbeat of the newer protocol. An empty part has not changed since the member's last one.
+ * Holds one heartbeat of a member with Kafka's newer consumer protocol (KIP-848). A part that is
+ * empty has not changed since the member's last heartbeat.
  *
  * @param epoch the member's, or {@link #JOINS}, {@link #LEAVES} or {@link #PAUSES}
  * @param owned numbers of the partitions that it reads, by topic id

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.kafka.group;
 
-/** Result of a member's request. The names are those of Kafka's errors. */
+/**
+ * Names the result of a request from a member of a Kafka group; {@code NONE} is success. The
+ * constants have the names of Kafka's error codes.
+ */
 public enum KafkaGroupError {
     NONE,
     MEMBER_ID_REQUIRED,

@@ -6,7 +6,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Members of a group, under either of Kafka's protocols. For one thread. */
+/**
+ * Defines what the gateway's coordinator needs of a Kafka consumer group, whether that uses the
+ * classic protocol or the newer one (KIP-848): its members, their timeouts, and who may commit. For
+ * one thread.
+ */
 public sealed interface KafkaGroupMembership permits ClassicGroup, ConsumerGroup {
     /** State of a group at one moment. */
     sealed interface View permits ClassicGroupView, ConsumerGroupView {

@@ -4,7 +4,7 @@ package io.taffrail.kafka.group;
 import java.util.Optional;
 
 /**
- * Sender of a request about a group.
+ * Identifies the sender of a request about a Kafka consumer group.
  *
  * @param memberId id that the coordinator has given, or an empty text
  * @param instanceId name of a static member (KIP-345)

@@ -5,7 +5,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Topics that a member of the newer protocol asks for.
+ * Names the topics that a member with Kafka's newer consumer protocol (KIP-848) subscribes to, by a
+ * list and a pattern.
  *
  * @param pattern regular expression for further names, or an empty text
  */

@@ -6,7 +6,10 @@ import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 
-/** Number of bytes that many connections share. Thread-safe. */
+/**
+ * Limits the bytes that all connections of a Kafka gateway hold for one purpose. Callers that wait
+ * for bytes are served in order of arrival. Thread-safe.
+ */
 public final class GatewayByteBudget {
     private record Waiter(long bytes, Runnable whenTaken) {}
 

@@ -3,7 +3,10 @@ package io.taffrail.kafka.memory;
 
 import java.util.concurrent.Semaphore;
 
-/** Division of the heap. Thread-safe. */
+/**
+ * Divides the heap of a Kafka gateway into budgets for requests, responses, fetched records and
+ * partitions, and derives the size limits from it. Thread-safe.
+ */
 public final class GatewayMemoryPlan {
     /**
      * Bytes of each kind that a connection may hold without a budget, so that no heartbeat waits

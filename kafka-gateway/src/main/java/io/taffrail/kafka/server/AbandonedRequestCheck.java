@@ -7,10 +7,11 @@ import io.netty.channel.Channel;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Check that the client of a request which has waited is still there (A5). A producer that times
- * out closes its socket and sends the request again, but its system still delivers the first copy.
- * Only a write reveals that: the first one is answered with a reset, and the second one fails. So
- * the check sends the first two bytes of the response's size ahead. For the channel's event loop.
+ * Checks that the Kafka client of a request which has waited is still connected (A5). A producer
+ * that times out closes its socket and sends the request again, but its operating system still
+ * delivers the first copy. Only a write reveals that: the first one is answered with a reset, and
+ * the second one fails. So the check sends the first two bytes of the response's size ahead. For
+ * the channel's event loop.
  */
 final class AbandonedRequestCheck {
     /** Time for the reset to arrive. A client that leaves during the check is not noticed. */

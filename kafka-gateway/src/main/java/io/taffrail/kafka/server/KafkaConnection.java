@@ -29,8 +29,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Requests of one client, from their bytes to their responses, which leave in the order of the
- * requests. A request is read only when there is memory for it. For the channel's event loop.
+ * Handles the socket of one Kafka client: it reads the size-prefixed requests, starts them, and
+ * writes the responses in the order of the requests. A request is read only when there is memory
+ * for it. A {@link KafkaRequestProcessor} gives the bytes their meaning. For the channel's event
+ * loop.
  */
 final class KafkaConnection extends ChannelInboundHandlerAdapter {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaConnection.class);

@@ -8,7 +8,7 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Security of one listening address.
+ * Holds the security protocols that one Kafka listener accepts, and its TLS context.
  *
  * @param tls present if one of the protocols has TLS
  */

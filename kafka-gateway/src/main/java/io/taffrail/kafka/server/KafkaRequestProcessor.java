@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Meaning of the frames of one connection. For the connection's thread. An exception ends the
- * connection.
+ * Parses and carries out the requests of one Kafka connection, so that the code for sockets need
+ * not know Kafka's messages. An exception ends the connection. For the connection's thread.
  */
 public interface KafkaRequestProcessor {
 

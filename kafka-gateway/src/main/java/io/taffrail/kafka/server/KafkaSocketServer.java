@@ -29,7 +29,10 @@ import java.util.function.Function;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Server sockets, with their connections. Thread-safe. */
+/**
+ * Listens on the Kafka gateway's addresses, accepts connections up to a limit, and closes them
+ * after their writes when the gateway stops. Thread-safe.
+ */
 public final class KafkaSocketServer implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaSocketServer.class);
     private static final RateLimiter LOG_LINES = RateLimiter.create(0.1);

@@ -10,8 +10,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Netty handler that finds out whether a client begins with TLS, and then leaves the pipeline. No
- * request of Kafka is so large that it begins with the same byte. For the channel's event loop.
+ * Finds out from the first byte of a connection whether the client begins with TLS, and then leaves
+ * Netty's pipeline. No Kafka request is so large that its size begins with the same byte. For the
+ * channel's event loop.
  */
 final class KafkaTlsDetector extends ChannelInboundHandlerAdapter {
     private static final int PATIENCE_S = 30;

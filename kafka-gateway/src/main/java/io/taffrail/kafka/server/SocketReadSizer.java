@@ -6,8 +6,9 @@ import io.netty.channel.DefaultMaxMessagesRecvByteBufAllocator;
 import io.taffrail.kafka.memory.GatewayMemoryPlan;
 
 /**
- * Sizes of the reads from one socket. They reach little beyond the request that has its memory, so
- * that thousands of connections can wait with a small buffer each. For the channel's event loop.
+ * Tells Netty how much to read from the socket of one Kafka client. A read reaches little beyond
+ * the request for which memory is reserved, so that thousands of connections can wait with a small
+ * buffer each. For the channel's event loop.
  */
 final class SocketReadSizer extends DefaultMaxMessagesRecvByteBufAllocator {
     private static final int LARGEST_BYTES = 64 << 10;

@@ -6,7 +6,8 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Rules and quota of one principal.
+ * Holds the access rules, Kafka ACLs and quota that apply to one principal, and decides whether
+ * they give it a permission.
  *
  * @param acls exact ACLs of Kafka, which allow less than any rule could say (A4)
  */

@@ -9,7 +9,8 @@ import java.util.Arrays;
 import java.util.Base64;
 
 /**
- * Values with which a broker checks a password that it does not know (U1). All are in Base64.
+ * Holds the SCRAM credential with which a broker checks a user's password without knowing it (U1).
+ * The salt and the keys are in Base64.
  *
  * @param secret random part of the user's keys (U2); empty until a broker has chosen it. Verifiers
  *     with the same secret belong to one password

@@ -2,8 +2,9 @@
 package io.taffrail.model.access;
 
 /**
- * Values with which the keys of a {@link ScramPasswordVerifier} follow from a password. SCRAM sends
- * them before the client's proof, so both passwords of a user need the same ones (U9).
+ * Holds the salt and the number of iterations with which the keys of a {@link
+ * ScramPasswordVerifier} are derived from a password. SCRAM sends them before the client's proof,
+ * so both passwords of a user need the same ones (U9).
  */
 public record ScramSalt(String base64, int iterations) {
     static ScramSalt of(ScramPasswordVerifier verifier) {

@@ -4,7 +4,10 @@ package io.taffrail.model.access;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Variant of SCRAM (RFC 5802, RFC 7677). */
+/**
+ * Names a variant of SCRAM, the SASL mechanism with which users sign in by password (RFC 5802, RFC
+ * 7677).
+ */
 public enum ScramVariant {
     SCRAM_SHA_256(32),
     SCRAM_SHA_512(64);

@@ -5,7 +5,11 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.Optional;
 
-/** Comparison of a batch's records with its header, one record at a time. */
+/**
+ * Checks, one record at a time, that the records of a produced batch agree with its header: their
+ * count, their offset deltas and the largest timestamp. For a compacted topic, it also requires a
+ * key in each record.
+ */
 final class BatchHeaderCheck {
     private final ProducedBatch batch;
     private final boolean keyRequired;

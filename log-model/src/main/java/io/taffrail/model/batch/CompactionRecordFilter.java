@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.model.batch;
 
-/** Choice of the records that compaction keeps. */
+/** Chooses which records of an entry are kept when compaction rewrites it. */
 @FunctionalInterface
 public interface CompactionRecordFilter {
     /**

@@ -4,10 +4,11 @@ package io.taffrail.model.batch;
 import java.nio.ByteBuffer;
 
 /**
- * Control batches that end a transaction in a partition (T7). A marker covers one offset and has no
- * records, so readers that know nothing of transactions see an empty batch. It has the writer in
- * {@code producer_id}, the number of the transaction in {@code producer_epoch}, and a count in
- * {@code base_sequence}. It commits the records with lower sequences, and aborts the others.
+ * Builds and recognizes the control batches that end a transaction in a partition (T7). A marker
+ * covers one offset and has no records, so readers that know nothing of transactions see an empty
+ * batch. It has the writer in {@code producer_id}, the number of the transaction in {@code
+ * producer_epoch}, and a count in {@code base_sequence}. It commits the records with lower
+ * sequences, and aborts the others.
  */
 public final class TransactionMarkers {
     static final int FLAGS = RecordBatchLayout.FLAG_TRANSACTIONAL | RecordBatchLayout.FLAG_CONTROL;

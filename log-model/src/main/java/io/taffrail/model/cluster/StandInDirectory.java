@@ -4,8 +4,9 @@ package io.taffrail.model.cluster;
 import java.util.UUID;
 
 /**
- * Stored data: a directory that exists only in the metadata. At feature levels 1 and 2, it took the
- * place of an offline directory for a moment, so that the controllers forgot the failure (P18).
+ * Stored data: recognizes the id of a data directory that exists only in the metadata of older
+ * clusters. At feature levels 1 and 2, it took the place of an offline directory for a moment, so
+ * that the controllers forgot the failure (P18).
  */
 public final class StandInDirectory {
     private StandInDirectory() {}

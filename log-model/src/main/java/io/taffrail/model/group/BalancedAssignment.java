@@ -15,9 +15,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Computation of a balanced assignment that moves few partitions (G14). Each topic is spread evenly
- * over its readers, because one topic may have most of the records. {@link RemainderAssignment}
- * then levels the members' totals.
+ * Computes a balanced assignment of partitions to the members of a consumer group, which moves few
+ * partitions (G14). Each topic is spread evenly over its readers, because one topic may have most
+ * of the records. {@link RemainderAssignment} then levels the members' totals.
  */
 public final class BalancedAssignment {
     /**

@@ -4,7 +4,10 @@ package io.taffrail.model.group;
 import io.taffrail.model.LogPosition;
 import java.util.Optional;
 
-/** Partition that a member owns, or released a moment ago. Used only by {@link MemberState}. */
+/**
+ * Tracks one partition that a member of a consumer group owns, or released a moment ago: how far
+ * its records are delivered, processed and committed. Used only by {@link MemberState}.
+ */
 final class OwnedPartitionState {
     /** Stages of a partition between two owners. */
     enum Stage {

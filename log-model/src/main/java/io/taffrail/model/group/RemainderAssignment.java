@@ -14,9 +14,10 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Choice of the members that get the remainders of pools of partitions. If 3 members share a pool
- * of 8, each gets 2, and two of them get one <em>extra</em>. The choice makes the members' totals
- * as even as possible, and leaves extras with their holders where that allows it.
+ * Chooses which members of a consumer group get the partitions that are left over when a pool of
+ * partitions is divided evenly. If 3 members share a pool of 8, each gets 2, and two of them get
+ * one <em>extra</em>. The choice makes the members' totals as even as possible, and leaves extras
+ * with their holders where that allows it.
  *
  * <p>The result must be the best one, because the assignment is computed again after each release.
  * A greedy choice would arrive at another result each time, and revoke more partitions.

@@ -11,7 +11,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Report on the data directory of a stopped node.
+ * Describes what the data directory of a stopped node contains: its identity, its copy of the
+ * metadata, and the extent of each log. A cluster is recovered from the reports of the nodes that
+ * have survived.
  *
  * @param featureLevel highest feature level that the node has seen in effect
  * @param inspectTimeMs time of the report. It makes each recovery from the same backup another

@@ -20,7 +20,8 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * Recovery points that a cluster keeps, and the state of its restores. Immutable.
+ * Holds the part of the cluster's metadata about backups: the recovery points that the cluster
+ * keeps, and the state of its restores. Immutable.
  *
  * @param points committed points by number
  * @param unfilled restored partitions whose records are not committed yet, by topic and number

@@ -4,7 +4,8 @@ package io.taffrail.model.tier;
 import io.taffrail.model.OffsetAndEpoch;
 
 /**
- * Pointer to a manifest, with the facts of it that a new leader needs without the store.
+ * Points to the manifest that lists what a tiered partition has uploaded to the object store. It
+ * repeats the facts of that manifest which a new leader needs without reading the store.
  *
  * @param crc32c checksum of the manifest (S12)
  * @param endOffset uploaded end: the exclusive end of the manifest's records

@@ -4,7 +4,8 @@ package io.taffrail.model.tier;
 import java.util.Optional;
 
 /**
- * Offsets that each replica of a restored partition needs before it takes a role (B13).
+ * Names the offsets that each replica of a restored partition must download from a recovery point
+ * before it becomes a leader or a follower (B13).
  *
  * @param copyOf name of the topic in the point, if the restored one has another (B23)
  */

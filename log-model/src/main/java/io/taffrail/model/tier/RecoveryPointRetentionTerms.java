@@ -2,7 +2,7 @@
 package io.taffrail.model.tier;
 
 /**
- * What decides how long a recovery point is kept (B18).
+ * Holds the values that are stored with a recovery point and decide how long it is kept (B18).
  *
  * @param retentionMs the retention that the brokers had when it was taken
  * @param runMs time for which the cluster had run then. Only differences between points count, and

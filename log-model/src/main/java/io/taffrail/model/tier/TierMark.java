@@ -5,8 +5,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Tier of a log, as the log's directory stores it. A restore tells old logs from new ones by it
- * (S14), and a recovery finds tiers that the surviving controller has missed (S16).
+ * Records, in the directory of a log, to which object store and tier the log belongs. A restore
+ * tells old logs from new ones by it (S14), and a recovery finds tiers that the surviving
+ * controller has missed (S16).
  *
  * @param metadataIndex version of the metadata from which the mark was taken
  */

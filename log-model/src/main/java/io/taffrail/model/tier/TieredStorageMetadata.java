@@ -18,8 +18,8 @@ import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
 /**
- * Tiers of all topics of a cluster, and its backups in the same store. Immutable, and the same
- * object until they change.
+ * Holds the part of the cluster's metadata about the object store: the tiers of all topics, and the
+ * backups in the same store. Immutable, and the same object until any of them changes.
  *
  * @param storeId id that brokers must find in their store; empty until tiering is first turned on
  * @param retired time of retirement of each tier whose objects must be deleted (S7)

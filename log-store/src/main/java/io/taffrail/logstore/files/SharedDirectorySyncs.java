@@ -9,8 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
 /**
- * Group commit for directories, such as the one in which many logs are created or deleted. Callers
- * that arrive during an fsync share the next one, and its result. Thread-safe.
+ * Lets concurrent callers share the fsyncs of a directory, such as the one in which many logs are
+ * created or deleted. As in a group commit, callers that arrive during an fsync share the next one,
+ * and its result. Thread-safe.
  */
 final class SharedDirectorySyncs {
     private static final class Round {

@@ -8,9 +8,9 @@ import java.nio.file.Path;
 import java.util.Random;
 
 /**
- * File that holds a little space for the day when another program has filled the disk. A log must
- * write its new start before it deletes a segment, so it could free nothing without that space. The
- * contents mean nothing, and a crash may leave any part of them. Thread-safe.
+ * Reserves a little disk space in a file, which is freed when another program has filled the disk.
+ * A log must write its new start before it deletes a segment, so it could free nothing without that
+ * space. The contents mean nothing, and a crash may leave any part of them. Thread-safe.
  */
 public final class SpareFile {
     public static final String FILE_NAME = "spare";

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Verification of one segment during a walk, including its indexes. */
+/**
+ * Verifies one segment while a {@link LogWalk} passes over its entries. It compares the entries
+ * with the segment's indexes and with the log's leader epochs.
+ */
 final class SegmentVerifier {
     private final SegmentFile segment;
     private final Optional<LeaderEpochs> epochs;

@@ -5,9 +5,9 @@ import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 
 /**
- * Layout of a block of the journal. A block is one sector. An old number means a write that did not
- * happen, and a wrong checksum means damage or a write that was torn. Each block begins with a
- * header, so that the bytes of users' records are never taken for one.
+ * Defines the byte layout of a block of the journal, which is one disk sector. An old number means
+ * a write that did not happen, and a wrong checksum means damage or a write that was torn. Each
+ * block begins with a header, so that the bytes of users' records are never taken for one.
  *
  * <pre>
  * at  bytes

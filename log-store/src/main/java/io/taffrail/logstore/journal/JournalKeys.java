@@ -7,9 +7,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Source of journal keys. A log may use a key only if none of its records in the journal has it.
- * That holds for a new key. It also holds for the key from an earlier process at the log's first
- * opening, because the journal starts empty. Thread-safe.
+ * Hands out the keys with which logs label their records in the journal. A log may use a key only
+ * if none of its records in the journal has it. That holds for a new key. It also holds for the key
+ * from an earlier process at the log's first opening, because the journal starts empty.
+ * Thread-safe.
  */
 final class JournalKeys {
     private final Set<Path> unopened = new HashSet<>();

@@ -10,7 +10,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Contents of the file {@code journal-start}.
+ * Holds the contents of the file {@code journal-start}, which tells a replay at which block the
+ * journal begins, and how large the journal is.
  *
  * @param first number of the first block that a replay must read; a round begins there
  * @param blocks capacity of the journal, a multiple of a page; block n is at place n modulo this

@@ -10,8 +10,9 @@ import java.util.Deque;
 import java.util.List;
 
 /**
- * Records of one round, encoded one after the other, and their requests. The journal fills one
- * instance while it writes the other, so a copy allocates nothing. For one thread at a time.
+ * Collects the encoded records that the journal writes in one round, with the requests that wait
+ * for them. The journal fills one instance while it writes the other, so a copy allocates nothing.
+ * For one thread at a time.
  */
 final class JournalWriteBuffer {
     /** Size of a piece of memory. Any record fits into an empty one. */

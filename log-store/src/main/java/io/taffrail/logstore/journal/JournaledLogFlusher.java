@@ -6,9 +6,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Forcing of the logs that have records in the journal, a share at a time. All at once would keep
- * the disk busy for so long that every acknowledgement waits. Thread-safe; logs are called without
- * this object's lock.
+ * Forces to disk the logs that have records in the journal, a few at a time, for a checkpoint of
+ * the journal. Forcing all at once would keep the disk busy for so long that every acknowledgement
+ * waits. Thread-safe; logs are called without this object's lock.
  */
 final class JournaledLogFlusher {
     /** More would occupy the threads and the disk that the journal's own rounds need. */

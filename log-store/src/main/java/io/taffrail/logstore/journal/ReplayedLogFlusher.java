@@ -9,7 +9,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
-/** Forcing of the replayed logs on several threads, so that the disk can merge their fsyncs. */
+/**
+ * Forces the logs to disk after the journal was replayed into them. It uses several threads, so
+ * that the disk can merge their fsyncs.
+ */
 final class ReplayedLogFlusher {
     private static final int MAX_THREADS = 8;
 

@@ -13,10 +13,11 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Contents of the file {@code clean-shutdown} in a data directory (P3). It is written last, after
- * every log was closed. The next start deletes it, durably, before anything else. It is valid only
- * if {@code brokerEpoch} is the last one that the controller knows for this broker and directory.
- * An older one comes from an old copy of the disk.
+ * Holds the contents of the file {@code clean-shutdown}, which shows that a broker has closed all
+ * logs of its data directory in order (P3). It is written last, after every log was closed. The
+ * next start deletes it, durably, before anything else. It is valid only if {@code brokerEpoch} is
+ * the last one that the controller knows for this broker and directory. An older one comes from an
+ * old copy of the disk.
  *
  * @param endOffsets log end of each log, by the name of its directory
  */

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Check for damaged slots in the file {@code fsynced-end} ({@link FsyncedEnd}). A slot that was
+ * Finds damaged slots in a log's file {@code fsynced-end} ({@link FsyncedEnd}). A slot that was
  * never written is all zeros. A power failure may tear one slot; then the other one counts.
  */
 public final class FsyncedEndVerifier {

@@ -13,10 +13,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Check of leader epochs against the entries of closed segments, with only a few reads. Epochs
- * never decrease along a log (I1). So it is enough to check the first and the last entry, and the
- * entries on both sides of each boundary. If these have the expected epochs, all entries between
- * them do too.
+ * Checks a log's stored leader epochs against the entries of its closed segments, with only a few
+ * reads. Epochs never decrease along a log (I1). So it is enough to check the first and the last
+ * entry, and the entries on both sides of each boundary. If these have the expected epochs, all
+ * entries between them do too.
  */
 final class LeaderEpochVerifier {
     private LeaderEpochVerifier() {}

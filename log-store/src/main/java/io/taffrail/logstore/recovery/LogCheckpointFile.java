@@ -16,8 +16,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Contents of the file {@code checkpoint}: facts about a log that are not in its entries. Each
- * claim about the disk was true before it was written.
+ * Holds the contents of a log's file {@code checkpoint}: the facts about the log that are not in
+ * its entries, such as the recovery point and the log start. Each claim about the disk was true
+ * before it was written.
  *
  * @param recoveryPoint offset below which everything was forced
  * @param logStartOffset first offset that may be read; everything below it is deleted, or will be

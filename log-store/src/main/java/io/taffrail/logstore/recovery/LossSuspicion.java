@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Reasons why a log may lack acknowledged records. Each has an empty file in the log's directory.
- * Recovery reports the log as suspect until its owner has passed that on (P17).
+ * Lists the reasons why a log may lack acknowledged records. Each reason is stored as an empty file
+ * in the log's directory. Recovery reports the log as suspect until its owner has passed that on
+ * (P17).
  */
 public enum LossSuspicion {
     /** The replay of the journal may not have restored all records (P25). */

@@ -3,7 +3,10 @@ package io.taffrail.logstore.segment;
 
 import java.io.IOException;
 
-/** Free space that background work may use for its copies. Thread-safe. */
+/**
+ * Tells background work whether the disk has space for the copies that it writes, without using the
+ * disk's reserve. Thread-safe.
+ */
 public interface BackgroundDiskBudget {
     /**
      * Checks that so many more bytes would leave the disk's reserve free. Others write too, so a

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Verification of one index file against the entries of its segment, which the caller passes in
- * order. Changes nothing. The distance between slots is a setting and is not checked.
+ * Verifies one index file against the entries of its segment, which the caller passes in order. It
+ * changes nothing. The distance between the slots of the index is a setting, and is not checked.
  */
 public final class IndexVerifier {
     /** Kind of index file. */

@@ -12,8 +12,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * File of a segment, which its readers and its appender share. It is open while it has a user.
- * Thread-safe, but only one thread at a time may call the methods for appends.
+ * Holds the open file of a segment, which its readers and its appender share. It counts its users,
+ * and keeps the file open only while it has one. Thread-safe, but only one thread at a time may
+ * call the methods for appends.
  */
 final class SegmentFileHandle {
     private final FileSystem files;

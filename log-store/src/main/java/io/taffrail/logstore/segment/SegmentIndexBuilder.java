@@ -5,8 +5,9 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 
 /**
- * Summary and indexes of a file that is written outside the log, and becomes a closed segment
- * later. That step holds the log's lock, and so must not read the file again. For one thread.
+ * Builds the summary and the indexes of a file while it is written outside the log, before it
+ * becomes a closed segment. That last step holds the log's lock, and so must not read the file
+ * again. For one thread.
  */
 public final class SegmentIndexBuilder {
     private final SegmentContext context;

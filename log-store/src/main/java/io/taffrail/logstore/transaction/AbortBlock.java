@@ -5,8 +5,8 @@ import java.io.IOException;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * All aborted ranges that touch a span in which every transaction has its marker. A block stays
- * true until one of these markers is truncated.
+ * Holds all ranges of aborted batches that touch a span of offsets in which every transaction has
+ * its marker. A block stays true until one of these markers is truncated.
  */
 public record AbortBlock(OffsetSpan span, AbortedRanges ranges) {
     private static final AbortBlock NONE = new AbortBlock(OffsetSpan.EMPTY, AbortedRanges.NONE);

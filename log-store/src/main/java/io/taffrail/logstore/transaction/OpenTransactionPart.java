@@ -5,7 +5,8 @@ import io.taffrail.model.batch.RecordBatchLayout;
 import java.nio.ByteBuffer;
 
 /**
- * Batches of one transaction in a log, which no marker follows yet.
+ * Describes the batches that one open transaction has in a log. No marker has committed or aborted
+ * them yet.
  *
  * @param leaderEpoch epoch of the last batch
  * @param records number of offsets that the batches cover

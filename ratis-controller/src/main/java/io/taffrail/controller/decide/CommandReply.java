@@ -8,7 +8,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Reply to the proposer of a command. */
+/**
+ * Holds the answer for the caller that proposed a {@link MetadataCommand}: a refusal, or the result
+ * for that kind of command.
+ */
 public sealed interface CommandReply {
     /** The command was applied, or the state was already as requested. */
     record Done() implements CommandReply {}

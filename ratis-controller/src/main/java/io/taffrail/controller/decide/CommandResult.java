@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Result of a command.
+ * Holds the result of deciding a {@link MetadataCommand}: the changes of the metadata, the
+ * controllers' other state after it, and the reply to its proposer.
  *
  * @param changes changes of the metadata, in order; empty if the command was refused or changed
  *     nothing

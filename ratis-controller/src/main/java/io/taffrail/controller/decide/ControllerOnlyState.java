@@ -16,7 +16,8 @@ import org.pcollections.PMap;
 import org.pcollections.PSet;
 
 /**
- * State that the controllers keep in addition to the metadata that brokers follow.
+ * Holds the replicated state that only the controllers keep, in addition to the metadata that
+ * brokers follow. An example is the next producer id.
  *
  * @param lastTimeMs latest time in any command so far, so that time in the log never goes back
  * @param nextProducerId first producer id that is not allocated, starting from 1

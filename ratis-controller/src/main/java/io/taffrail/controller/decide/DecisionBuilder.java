@@ -20,8 +20,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Decision in preparation: the state including all changes decided so far. Used by one thread, for
- * one command.
+ * Collects the changes while one {@link MetadataCommand} is decided, and builds its {@link
+ * CommandResult}. The state that it shows includes all changes so far, and a refusal discards them.
+ * Used by one thread, for one command.
  */
 final class DecisionBuilder {
     private final MetadataVersion at;

@@ -17,8 +17,9 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * Stored data: at feature levels 1 and 2, four steps brought an offline directory back (P18). A
- * cluster may have stopped between two of them, so this class finishes what step 1 began:
+ * Finishes bringing an offline data directory back, in a cluster whose stored data is from feature
+ * level 1 or 2 (P18). At those levels this took four steps. A cluster may have stopped between two
+ * of them, so this class finishes what step 1 began:
  *
  * <ol>
  *   <li>The broker is registered with a {@link StandInDirectory} instead of its directory.

@@ -21,7 +21,9 @@ import java.util.TreeSet;
 import java.util.UUID;
 
 /**
- * Command in an entry of the controllers' log. A new one also needs a row in {@code CommandTable}.
+ * Represents a requested change of the cluster's metadata, as it is stored in an entry of the
+ * controllers' Raft log. Each kind of command names the code that decides it. A new one also needs
+ * a row in {@code CommandTable}.
  */
 public sealed interface MetadataCommand {
     /** Decides this command. Other packages call {@link ControllerState#decide}. */

@@ -18,7 +18,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Replicas and first leaders of new partitions. */
+/**
+ * Adds new partitions to a decision, with their replicas and first leaders. It places the replicas
+ * itself, or validates and uses the assignments that a client has requested.
+ */
 final class NewPartitionAssignments {
     /**
      * Maximum number of partitions in one command. The response names each of them and must fit

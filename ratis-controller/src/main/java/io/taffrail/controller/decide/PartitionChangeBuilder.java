@@ -20,10 +20,10 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 
 /**
- * Change of one partition in preparation. A member that leaves the ISR joins the ELR if the ISR is
- * then below the effective min ISR. The ELR is cleared once the ISR reaches the min ISR again
- * (KIP-966). This is safe because the high watermark does not advance in between (I3). {@link
- * #settle} runs the election and increments the epochs.
+ * Builds the change of one partition's replicas, ISR, ELR and leader. A member that leaves the ISR
+ * joins the ELR if the ISR is then below the effective min ISR. The ELR is cleared once the ISR
+ * reaches the min ISR again (KIP-966). This is safe because the high watermark does not advance in
+ * between (I3). {@link #settle} runs the election and increments the epochs.
  */
 final class PartitionChangeBuilder {
     private final PartitionEntry from;

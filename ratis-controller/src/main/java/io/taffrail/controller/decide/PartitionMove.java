@@ -9,7 +9,10 @@ import io.taffrail.model.cluster.ReplicaFault;
 import io.taffrail.model.cluster.TopicEntry;
 import java.util.List;
 
-/** Start and cancellation of one partition's move. Places the replicas that the move adds. */
+/**
+ * Starts or cancels the move (reassignment) of one partition, as part of a decision. It also
+ * chooses the directories of the replicas that the move adds.
+ */
 record PartitionMove(DecisionBuilder draft, ReplicaPlacer placer) {
     void moveTo(TopicEntry topic, PartitionEntry partition, List<Integer> target) {
         TopicElectionSettings rules = draft.rules(topic);

@@ -9,7 +9,10 @@ import io.taffrail.model.cluster.ReplicaFault;
 import java.util.Optional;
 import java.util.Set;
 
-/** Rules for which replicas may lead or join an ISR, given the present state of the brokers. */
+/**
+ * Decides which replicas may lead a partition or join its ISR, given the present state of their
+ * brokers and disks.
+ */
 record ReplicaEligibility(MetadataImage image, Set<DirectoryId> slow) {
     /** Fitness of a replica to lead, best first. */
     enum Fitness {

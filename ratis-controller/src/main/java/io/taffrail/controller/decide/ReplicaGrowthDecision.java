@@ -19,8 +19,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Decisions about topics that have fewer replicas than they want, because there were too few
- * brokers when they were created or restored (P11).
+ * Adds replicas to topics that have fewer than they want, because there were too few brokers when
+ * they were created or restored (P11). It also records the wanted number for a new topic.
  */
 final class ReplicaGrowthDecision {
     private static final String MIN_ISR = TopicSetting.MIN_INSYNC_REPLICAS.key();

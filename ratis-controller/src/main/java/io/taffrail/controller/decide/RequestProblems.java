@@ -7,7 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** List of the mistakes in a request, so that one response can name them all. */
+/** Collects the validation errors of a request, so that one response can name them all. */
 final class RequestProblems {
     private final List<String> messages = new ArrayList<>();
     private String firstField = "";

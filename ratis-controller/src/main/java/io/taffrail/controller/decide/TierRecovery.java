@@ -18,8 +18,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Tiers of a recovered cluster (S16). Each tiered topic gets a new tier, because its states may be
- * old, and because the original may still run if this is a backup. The former tier is only read.
+ * Decides the tiers of the topics in a recovered cluster (S16). Each tiered topic gets a new tier
+ * in the object store, because its states may be old, and because the original cluster may still
+ * run if this one comes from a backup. The former tier is only read.
  */
 final class TierRecovery {
     private final MetadataImage old;

@@ -18,7 +18,7 @@ import io.taffrail.model.tier.TopicTier;
 import java.util.List;
 import java.util.Optional;
 
-/** Decisions on the restore of a topic from the object store (S14). */
+/** Decides the commands that restore a tiered topic from the object store (S14). */
 final class TierRestoreDecision {
     private TierRestoreDecision() {}
 

@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.SortedMap;
 
-/** Start and end of a topic's tiering, as part of the decisions on topics. */
+/**
+ * Turns tiered storage on or off for a topic, as part of the decisions on topics. It also checks
+ * that the topic's settings allow that.
+ */
 final class TierSwitch {
     /** Maximum number of retired tiers, which every node keeps in memory for a day. */
     static final int MAX_RETIRED = 10_000;

@@ -8,7 +8,7 @@ import java.util.EnumMap;
 import java.util.Map;
 
 /**
- * Topic settings that affect elections.
+ * Holds the effective settings of a topic that affect the election of its leaders.
  *
  * @param flushOnCommit true if replicas acknowledge only records that are on their disk
  * @param uncleanElection true if a replica that may lack committed records may be elected

@@ -4,8 +4,8 @@ package io.taffrail.controller.membership;
 import java.time.Duration;
 
 /**
- * Watch for a leader that cannot commit the entries in its log. This can happen although all
- * members are in contact, if a disk hangs, or the sender to a follower that the majority needs. For
+ * Detects a Raft leader that cannot commit the entries in its log. This can happen although all
+ * members are in contact: a disk may hang, or the sender to a follower that the majority needs. For
  * one thread; times in nanoseconds.
  */
 public final class CommitStallWatch {

@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Introduction of a controller to other controllers.
+ * Holds what a controller tells other controllers about itself: its addresses, its configured
+ * peers, the quorum that it has stored, and its software.
  *
  * @param self name and addresses of the controller
  * @param controllers controllers in its configuration, as text, sorted

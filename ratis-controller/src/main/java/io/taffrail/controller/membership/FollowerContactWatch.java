@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Watch that reports once when a follower loses contact, and once when it is back. Ratis would log
- * every failed attempt to reach it, so the logging configuration silences Ratis. For one thread.
+ * Reports once when the quorum's leader loses contact with a follower, and once when the follower
+ * is back. Ratis would log every failed attempt to reach it, so the logging configuration silences
+ * Ratis. For one thread.
  */
 public final class FollowerContactWatch {
     private static final long LOST_MS = Duration.ofSeconds(3).toMillis();

@@ -10,8 +10,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Watch for followers that are in contact but make no progress. The leader's sender to such a
- * follower may hang. Another leader uses a new one. For one thread; times in nanoseconds.
+ * Detects followers in the controllers' quorum that are in contact but make no progress. The
+ * leader's sender to such a follower may hang, and another leader would use a new one. For one
+ * thread; times in nanoseconds.
  */
 public final class FollowerStallWatch {
     private static final long STUCK = Duration.ofSeconds(60).toNanos();

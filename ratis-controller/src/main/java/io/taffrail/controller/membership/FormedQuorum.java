@@ -10,7 +10,8 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Identity of a group: its cluster's id and the names of the members that formed it.
+ * Identifies a quorum of controllers by its cluster's id and the names of the members that formed
+ * it.
  *
  * @param names names, sorted as text; empty if the reporting controller was not among the members
  *     that formed the group, or was removed from it

@@ -14,7 +14,10 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
-/** Connection to another controller, for requesting its introduction. */
+/**
+ * Asks another controller for its {@link ControllerIntroduction}, over a connection that this
+ * object owns.
+ */
 public final class IntroductionClient implements AutoCloseable {
     private final ManagedChannel channel;
 

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Present introduction of this controller. Thread-safe. */
+/**
+ * Keeps this controller's {@link ControllerIntroduction} up to date, for other controllers that ask
+ * for it. Thread-safe.
+ */
 public final class OwnIntroduction {
     private final QuorumVoter self;
     private final List<String> controllers;

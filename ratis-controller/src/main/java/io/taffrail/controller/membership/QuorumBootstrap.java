@@ -25,9 +25,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Process that brings a controller without a group into one. It asks the other listed controllers
- * repeatedly and takes the steps of {@link QuorumBootstrapRule}. Runs on the single thread of its
- * executor, which may block.
+ * Brings a controller that has no quorum yet into one, by forming a new quorum or by waiting to
+ * join an existing one. It asks the other configured controllers repeatedly, and takes the steps
+ * that {@link QuorumBootstrapRule} decides. Runs on the single thread of its executor, which may
+ * block.
  */
 public final class QuorumBootstrap implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(QuorumBootstrap.class);

@@ -17,10 +17,11 @@ import java.util.SortedMap;
 import java.util.UUID;
 
 /**
- * Rule for forming a group (P5). All listed controllers must be reachable, empty, and list the same
- * controllers. Then each of them stores which group they form, and reports that. Raft starts only
- * after all of them have reported it. A controller that finds a group formed without it waits until
- * that group adds it. It never votes before that.
+ * Decides the next step of a controller that has no quorum yet (P5). To form one, all listed
+ * controllers must be reachable, empty, and list the same controllers. Then each of them stores
+ * which quorum they form and reports that, and Raft starts only after all of them have reported it.
+ * A controller that finds a quorum formed without it waits until that quorum adds it. It never
+ * votes before that.
  *
  * @param belongsTo cluster that this node's data directory has joined before, if any
  * @param listed all controllers in the configuration, by node id

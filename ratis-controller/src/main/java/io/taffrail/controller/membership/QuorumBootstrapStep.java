@@ -4,7 +4,10 @@ package io.taffrail.controller.membership;
 import java.util.List;
 import java.util.UUID;
 
-/** Next step of a controller without a group. */
+/**
+ * Tells a controller that has no quorum yet what to do next, as {@link QuorumBootstrapRule} has
+ * decided.
+ */
 sealed interface QuorumBootstrapStep {
     /** Retry later, because some conditions are not met yet. */
     record Await(List<String> missing) implements QuorumBootstrapStep {}

@@ -4,7 +4,10 @@ package io.taffrail.controller.membership;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 
-/** Failure of a change of the group. The message is for the operator. */
+/**
+ * Reports that a change of the quorum's members or leader has failed. The message is for the
+ * operator.
+ */
 public final class QuorumChangeException extends Exception {
     private static final long serialVersionUID = 1;
 

@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Rules for safe changes of the group (P5). Only one change at a time is allowed, and only while
- * every other voter is in contact and caught up. Refusals are thrown as the client gets them.
+ * Decides whether a change of the controllers' quorum is safe, and which voters result from it
+ * (P5). Only one change at a time is allowed, and only while every other voter is in contact and
+ * caught up. Refusals are thrown in the form in which the client gets them.
  *
  * @param peers present voters
  * @param members members as their leader sees them, itself first

@@ -5,7 +5,7 @@ import io.taffrail.controller.quorum.RaftPeerName;
 import java.util.List;
 
 /**
- * Newest configuration in a member's log.
+ * Holds the newest Raft configuration in a controller's log, which lists the members of the quorum.
  *
  * @param index index of its entry; a later configuration has a higher index
  * @param members members before and after a change in progress; empty if none is known

@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.UUID;
 
 /**
- * Formation of a cluster. A controller stores it before Raft starts for the first time (P5).
+ * Records how a controller came into the quorum: the cluster's id, the members that formed it, and
+ * how far that has got. A controller stores it before Raft starts for the first time (P5).
  *
  * @param clusterId UUID of the cluster, also used as id of the Raft group
  * @param self this member

@@ -5,8 +5,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Watch that reports once when this member knows no leader of the controllers, and once when it
- * knows one again. Called by one thread, except {@link #missing}; times in nanoseconds.
+ * Reports once when this controller knows no leader of the quorum, and once when it knows one
+ * again. Called by one thread, except {@link #missing}; times in nanoseconds.
  */
 public final class QuorumLeaderWatch {
     private final long patience;

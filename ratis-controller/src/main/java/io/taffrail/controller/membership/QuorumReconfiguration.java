@@ -6,9 +6,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Changes that the leader can make to its group. A future fails with a {@link
- * io.taffrail.controller.quorum.NotActiveException} if this member does not lead, or with a {@link
- * QuorumChangeException}.
+ * Lets the leader of the controllers' quorum change its members, transfer its leadership, or step
+ * down. A future fails with a {@link io.taffrail.controller.quorum.NotActiveException} if this
+ * member does not lead, or with a {@link QuorumChangeException}.
  */
 public interface QuorumReconfiguration {
     /** Returns the voting members, as far as this one knows. */

@@ -4,7 +4,7 @@ package io.taffrail.controller.membership;
 import java.time.Duration;
 
 /**
- * Watch that decides when a member drops its connections to the other members. Ratis never replaces
+ * Decides when a quorum member drops its connections to the other members. Ratis never replaces
  * those on which it asks for votes. So a candidate would ask at the old address of a member that
  * has restarted, or wait up to two minutes for gRPC's next attempt. Called by one thread; times in
  * nanoseconds.

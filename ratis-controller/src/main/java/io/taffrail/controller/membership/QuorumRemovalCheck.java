@@ -9,10 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Check whether the group continues without this member. Raft's leader reports a removal only to a
- * member that stands for election. A member that stopped during its removal never does so after a
- * restart. One that was down for all of it may not know the present leader. Without this check it
- * would wait forever for a leader that sends it nothing.
+ * Asks the other controllers whether the quorum has removed this member. Raft's leader reports a
+ * removal only to a member that stands for election. A member that stopped during its removal never
+ * does so after a restart, and one that was down for all of it may not know the present leader.
+ * Without this check it would wait forever for a leader that sends it nothing.
  */
 public final class QuorumRemovalCheck {
     private static final Duration PATIENCE = Duration.ofSeconds(1);

@@ -5,7 +5,7 @@ import io.taffrail.controller.quorum.RaftPeerName;
 import io.taffrail.model.HostPort;
 
 /**
- * Member of the group, with its addresses. They change only while it is the only member, because
- * Raft would not notice.
+ * Names a voting member of the controllers' quorum, with its Raft and API addresses. The addresses
+ * change only while it is the only member, because Raft would not notice.
  */
 public record QuorumVoter(RaftPeerName name, HostPort raftAddress, HostPort apiAddress) {}

@@ -4,9 +4,9 @@ package io.taffrail.controller.membership;
 import java.util.Optional;
 
 /**
- * Check of a single controller's Raft address before the group gets a second member. A single
- * controller may change its address with each restart. The first change of the group stores the
- * address for good, so the new member must reach the single controller there.
+ * Checks the Raft address of a single controller before the quorum gets a second member. A single
+ * controller may change its address with each restart. The first change of the quorum stores the
+ * address for good, so the new member must be able to reach the single controller there.
  */
 public final class SingleControllerAddressCheck {
     private SingleControllerAddressCheck() {}

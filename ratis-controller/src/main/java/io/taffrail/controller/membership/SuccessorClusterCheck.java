@@ -9,9 +9,9 @@ import java.util.OptionalLong;
 import java.util.function.Consumer;
 
 /**
- * Check whether an operator has recovered the cluster without this controller (P24). Controllers
- * that were given up as lost may come back, and be a majority of the former group. They must not
- * serve clients beside the recovered cluster. Used by one thread.
+ * Asks the other controllers whether an operator has recovered the cluster without this one (P24).
+ * Controllers that were given up as lost may come back, and be a majority of the former quorum.
+ * They must not serve clients beside the recovered cluster. Used by one thread.
  */
 public final class SuccessorClusterCheck {
     private static final Duration PATIENCE = Duration.ofSeconds(1);

@@ -8,8 +8,9 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Assignments that spread the replicas, bytes, preferred leaders and heirs of each topic, and of
- * all together, over the brokers. Racks and free disk space come before that.
+ * Holds the assignments that spread the replicas, bytes, preferred leaders and heirs of each topic,
+ * and of all topics together, over the brokers. An heir is a partition's second replica, which is
+ * elected if the preferred leader fails. Racks and free disk space come before an even spread.
  *
  * @param assignments changed assignments, by topic name and partition
  * @param movedReplicas number of replicas to copy

@@ -15,7 +15,10 @@ import java.util.function.BiPredicate;
 import java.util.function.ToLongFunction;
 import java.util.stream.Collectors;
 
-/** Balance plan in preparation, with the load that each broker would have. For one thread. */
+/**
+ * Holds a plan for rebalancing replicas while the balancers work on it: the planned assignments,
+ * and the load and disk space that each broker would have. For one thread.
+ */
 final class BalancePlanBuilder {
     private final BrokerRacks racks;
     private final ReplicaDistribution cluster;

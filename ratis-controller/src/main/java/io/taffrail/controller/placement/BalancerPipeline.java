@@ -6,7 +6,11 @@ import java.util.List;
 import java.util.LongSummaryStatistics;
 import java.util.Map;
 
-/** Order of the balancers, and the choice between even counts and even bytes. For one thread. */
+/**
+ * Runs the balancers of a rebalancing plan in order, and repeats them until a round changes
+ * nothing. Where even replica counts and even bytes conflict, it chooses between them. For one
+ * thread.
+ */
 final class BalancerPipeline {
     private static final int MAX_ROUNDS = 8;
 

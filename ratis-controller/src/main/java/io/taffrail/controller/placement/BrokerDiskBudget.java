@@ -5,8 +5,8 @@ import io.taffrail.model.cluster.BrokerEntry;
 import java.util.Optional;
 
 /**
- * Disk space of a broker while a balance is planned. Replicas that leave make no room for those
- * that arrive, because all moves run at the same time. For one thread.
+ * Tracks the free disk space of one broker while a rebalancing is planned. Replicas that leave make
+ * no room for those that arrive, because all moves run at the same time. For one thread.
  */
 final class BrokerDiskBudget {
     private static final long UNLIMITED = Long.MAX_VALUE / 2; // can grow without an overflow

@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** Racks of the brokers. Brokers without a rack share one. Immutable. */
+/**
+ * Maps brokers to their racks, and tells whether a move keeps a partition spread over the racks.
+ * Brokers without a rack count as one rack. Immutable.
+ */
 final class BrokerRacks {
     private final Map<Integer, String> byBroker = new HashMap<>(); // looked up only, never iterated
 

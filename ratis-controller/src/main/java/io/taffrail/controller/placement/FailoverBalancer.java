@@ -6,10 +6,11 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Balancer for brokers that share their partitions with only a few others, so that no order of the
- * replicas gives them more heirs. If all partitions are on brokers 0 and 1, or on 2 and 3, it
- * changes pairs of them from [0, 1] and [2, 3] to [0, 3] and [2, 1]. That copies data, so it
- * accepts small differences. For one thread and one run.
+ * Swaps replicas so that a failed broker's leaderships would spread over more brokers. A
+ * partition's second replica, its heir, takes over from its leader, and reordering replicas cannot
+ * help a broker that shares its partitions with only a few others. If all partitions are on brokers
+ * 0 and 1, or on 2 and 3, it changes pairs of them from [0, 1] and [2, 3] to [0, 3] and [2, 1].
+ * That copies data, so it accepts small differences. For one thread and one run.
  */
 final class FailoverBalancer {
     private final BalancePlanBuilder balance;

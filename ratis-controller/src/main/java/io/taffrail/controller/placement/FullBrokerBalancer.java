@@ -5,7 +5,8 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Balancer that moves the largest replicas off read-only brokers, until they would have room again.
+ * Plans to move the largest replicas off brokers that are read-only because their disks are full,
+ * until they would have room again.
  */
 record FullBrokerBalancer(BalancePlanBuilder balance) {
     void run() {

@@ -17,10 +17,10 @@ import java.util.function.Function;
 import java.util.function.ToLongFunction;
 
 /**
- * Search that evens out a count by handing seats to other brokers. A broker with too many hands one
- * seat to a candidate. That broker may hand on one of its own, until the chain reaches a broker
- * that has at least two fewer than the first. Replicated decisions depend on its exact results. For
- * one thread.
+ * Evens out a count, such as preferred leaders, by handing positions in partitions' assignments
+ * ({@link ReplicaPosition}) to other brokers. A broker with too many hands one to a candidate. That
+ * broker may hand on one of its own, until the chain reaches a broker that has at least two fewer
+ * than the first. Replicated decisions depend on its exact results. For one thread.
  */
 final class HandoffChainSearch {
     private final ToLongFunction<Integer> count;

@@ -5,9 +5,10 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Balancer that only changes the order of replicas. It spreads the preferred leaders, and then the
- * heirs of each leader. Each topic comes first, and the total is evened out as far as the topics
- * stay even. Replicated decisions depend on its exact results.
+ * Spreads the preferred leaders over the brokers, only by changing the order of replicas. It then
+ * spreads the heirs of each leader: the second replicas, which are elected if it fails. Each topic
+ * comes first, and the total is evened out as far as the topics stay even. Replicated decisions
+ * depend on its exact results.
  *
  * @param brokers brokers that may give and take these roles
  */

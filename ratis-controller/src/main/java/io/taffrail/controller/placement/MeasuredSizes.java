@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * Measurements that a choice of moves needs and the metadata lacks. What could not be measured is
- * absent.
+ * Holds the measured sizes of partitions and disks, which the choice of replica moves needs and the
+ * metadata lacks. What could not be measured is absent.
  *
  * @param partitions bytes of the leader's log, by topic and partition
  * @param disks disks by broker id

@@ -12,8 +12,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * Some partitions by broker, from which a balancer takes samples. A choice among all of them would
- * make the time of a plan quadratic. For one thread.
+ * Indexes some partitions by the brokers that hold them, and gives a balancer samples of them. A
+ * choice among all partitions of a broker would make the time of a plan quadratic. For one thread.
  */
 final class PartitionsByBroker {
     private static final int SAMPLE = 64;

@@ -7,8 +7,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Disk space that is left while {@link TopicPlacer} chooses brokers for replicas with records. It
- * reads the planned bytes from the cluster's load. For one thread.
+ * Tracks the disk space that is left on all brokers while {@link TopicPlacer} chooses brokers for
+ * replicas that have records to copy. It reads the planned bytes from the cluster's {@link
+ * ReplicaDistribution}. For one thread.
  */
 final class PlacementDiskBudget {
     private final MeasuredSizes sizes;

@@ -8,7 +8,10 @@ import java.util.Map;
 import java.util.NavigableMap;
 import java.util.TreeMap;
 
-/** Load of a broker while replicas are placed. */
+/**
+ * Counts the replicas and preferred leaders of one broker while new replicas are placed. It also
+ * tells whether the broker takes new replicas, and in which directory.
+ */
 final class PlacementLoad {
     private final BrokerEntry broker;
     private final NavigableMap<DirectoryId, Integer> replicasByDirectory = new TreeMap<>();

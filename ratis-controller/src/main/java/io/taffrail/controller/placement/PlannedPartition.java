@@ -10,8 +10,8 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Planned assignment of one partition. Keeps the loads of its topic and of the cluster up to date.
- * For one thread.
+ * Holds the planned replica assignment of one partition. Each change also updates the {@link
+ * ReplicaDistribution} of its topic and that of the cluster. For one thread.
  */
 final class PlannedPartition {
     static final int LEADER = 0;

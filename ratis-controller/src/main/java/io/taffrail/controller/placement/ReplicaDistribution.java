@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What each broker has of one topic, or of all topics. A partition's first replica is its preferred
- * leader. The second is its heir, which is elected if that leader fails (P7). For one thread.
+ * Counts the replicas, bytes, preferred leaders and heirs that each broker has, of one topic or of
+ * all topics. A partition's first replica is its preferred leader. The second is its heir, which is
+ * elected if that leader fails (P7). For one thread.
  */
 final class ReplicaDistribution {
     private static final class Share {

@@ -3,5 +3,5 @@ package io.taffrail.controller.placement;
 
 import io.taffrail.model.cluster.DirectoryId;
 
-/** Broker and directory for a replica. */
+/** Names the broker and the data directory on which a replica is placed. */
 public record ReplicaLocation(int brokerId, DirectoryId directoryId) {}

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.placement;
 
-/** Position in the assignment of a partition. */
+/**
+ * Names one position in the planned replica list of a partition, such as the first, which is the
+ * preferred leader.
+ */
 record ReplicaPosition(PlannedPartition slot, int position) {
     int holder() {
         return slot.brokerIds().get(position);

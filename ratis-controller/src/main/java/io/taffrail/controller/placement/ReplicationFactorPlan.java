@@ -11,9 +11,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Assignments that change the number of replicas of a topic's partitions. Replicas that stay are
- * not moved. New ones are placed like those of new partitions, and by size where that is known.
- * Partitions that get replicas may get another preferred leader.
+ * Holds the new assignments that change the replication factor of a topic's partitions. Replicas
+ * that stay are not moved. New ones are placed like those of new partitions, and by size where that
+ * is known. Partitions that get replicas may get another preferred leader.
  *
  * @param assignments changed assignments, by partition
  * @param addedReplicas number of replicas to copy

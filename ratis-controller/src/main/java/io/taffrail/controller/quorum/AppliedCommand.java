@@ -6,7 +6,8 @@ import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.model.cluster.MetadataVersion;
 
 /**
- * Command that is committed and applied.
+ * Holds the outcome of a command that the quorum has committed and this controller has applied: its
+ * version in the log, its result, and the state after it.
  *
  * @param version term and index of its entry
  * @param after state after the command

@@ -4,7 +4,7 @@ package io.taffrail.controller.quorum;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 
-/** LogFailure of a command that is too large for an entry of the log. Retries fail too. */
+/** Reports that a command is too large for an entry of the controllers' log. Retries fail too. */
 public final class CommandTooLargeException extends Exception {
     private static final long serialVersionUID = 1;
 

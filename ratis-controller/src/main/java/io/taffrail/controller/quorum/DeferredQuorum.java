@@ -14,8 +14,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Member of the group that may be missing, because services are reachable before the group is
- * formed. While it is missing, it does not lead and has an empty state.
+ * Stands in for this node's {@link Quorum} member, which is attached later, because the
+ * controller's services are reachable before the quorum is formed. While the member is missing,
+ * this object does not lead and has an empty state.
  */
 public final class DeferredQuorum implements Quorum {
     private volatile Optional<Quorum> member = Optional.empty();

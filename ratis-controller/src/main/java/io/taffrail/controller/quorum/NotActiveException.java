@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.controller.quorum;
 
-/** Failure of a command that was not committed here, or may not have been. */
+/**
+ * Reports that this node is not the active controller, so a command was not committed here, or may
+ * not have been.
+ */
 public final class NotActiveException extends Exception {
     private static final long serialVersionUID = 1;
 

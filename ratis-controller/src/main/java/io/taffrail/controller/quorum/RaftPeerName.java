@@ -4,8 +4,9 @@ package io.taffrail.controller.quorum;
 import io.taffrail.model.cluster.DirectoryId;
 
 /**
- * Name of a Raft peer: {@code <node id>-<directory id>}. A wiped disk has a new directory id, so it
- * is another peer and cannot vote for the old one with an empty log (P2).
+ * Names a controller in Raft, as {@code <node id>-<directory id>}. The node id alone would not be
+ * safe. A wiped disk has a new directory id, so it is another peer, and cannot vote for the old one
+ * with an empty log (P2).
  */
 public record RaftPeerName(int nodeId, DirectoryId directoryId) {
     /**

@@ -19,8 +19,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Translator between requests about recovery points and their messages. Methods that read throw an
- * {@link IllegalArgumentException} if a message is malformed.
+ * Translates the controllers' requests about backups (recovery points) to and from their protobuf
+ * messages. Methods that read throw an {@link IllegalArgumentException} if a message is malformed.
  */
 final class BackupCommandTranslator {
     private BackupCommandTranslator() {}

@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeSet;
 
-/** Translator between commands about brokers and their messages. */
+/**
+ * Translates the controllers' commands about brokers, such as registration and fencing, to and from
+ * their protobuf messages.
+ */
 public final class BrokerCommandTranslator {
     private BrokerCommandTranslator() {}
 

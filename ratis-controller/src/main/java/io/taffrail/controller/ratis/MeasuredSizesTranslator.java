@@ -14,7 +14,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
-/** Translator between measured sizes and their messages. */
+/** Translates the measured sizes of partitions and disks to and from their protobuf messages. */
 public final class MeasuredSizesTranslator {
     private static final long UNKNOWN = -1;
 

@@ -17,7 +17,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/** Translator between commands that move replicas and leaderships and their messages. */
+/**
+ * Translates the controllers' commands that move replicas and leaderships to and from their
+ * protobuf messages.
+ */
 final class MoveCommandTranslator {
     private MoveCommandTranslator() {}
 

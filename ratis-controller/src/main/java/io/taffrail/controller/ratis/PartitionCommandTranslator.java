@@ -14,7 +14,10 @@ import java.util.OptionalInt;
 import java.util.SortedSet;
 import java.util.TreeSet;
 
-/** Translator between commands about partitions and their messages. */
+/**
+ * Translates the controllers' commands about partitions, such as ISR changes and reports of faulty
+ * replicas, to and from their protobuf messages.
+ */
 public final class PartitionCommandTranslator {
     private PartitionCommandTranslator() {}
 

@@ -26,8 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Check of Raft's folder before Ratis opens it. Ratis would format a folder with missing files, and
- * its errors about unreadable files are vague.
+ * Checks Raft's folder before Ratis opens it, and stores the controller's {@link QuorumFormation}
+ * there. Ratis would format a folder with missing files, and its errors about unreadable files are
+ * vague.
  */
 public final class RaftDirectory implements QuorumFormationStore {
     private static final Logger LOG = LoggerFactory.getLogger(RaftDirectory.class);

@@ -13,8 +13,8 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
- * Interceptor that makes room on a full disk before Raft stores what another member has sent.
- * Heartbeats ask for none. Thread-safe.
+ * Frees reserved space on a full disk before Raft stores what another controller has sent: entries,
+ * a snapshot, or a request for a vote. Heartbeats need no space. Thread-safe.
  */
 final class RaftDiskSpaceInterceptor implements ServerInterceptor {
     private final LongConsumer makeRoom;

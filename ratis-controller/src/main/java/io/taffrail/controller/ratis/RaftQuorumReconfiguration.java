@@ -30,7 +30,10 @@ import org.apache.ratis.protocol.exceptions.ServerNotReadyException;
 import org.apache.ratis.protocol.exceptions.TransferLeadershipException;
 import org.apache.ratis.server.RaftServer;
 
-/** Changes of the group by requests to Ratis. */
+/**
+ * Changes the members or the leader of the controllers' quorum, by requests to the Ratis server in
+ * this process.
+ */
 final class RaftQuorumReconfiguration implements QuorumReconfiguration {
     private final RaftServer server;
     private final Supplier<Collection<RaftPeer>> current;

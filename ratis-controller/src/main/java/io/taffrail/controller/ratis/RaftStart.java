@@ -27,7 +27,10 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.storage.RaftStorage;
 
-/** Start of Raft with a stored formation. */
+/**
+ * Builds and starts this controller's Ratis server from its stored {@link QuorumFormation}. It
+ * first refuses a folder that has lost the end of its log or the list of its members.
+ */
 public final class RaftStart {
     private final ControllerSettings settings;
     private final RaftDirectory directory;

@@ -11,9 +11,10 @@ import org.apache.ratis.thirdparty.io.grpc.ServerCallHandler;
 import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 
 /**
- * Interceptor that removes outdated members from the chunks of a snapshot. Ratis takes the members
- * from each chunk, even from one that it refuses, and writes their file without a lock. So a late
- * chunk would undo a change of the members, and repeated ones could tear the file. Thread-safe.
+ * Removes an outdated list of quorum members from the chunks of a snapshot, before Ratis sees them.
+ * Ratis takes the members from each chunk, even from one that it refuses, and writes their file
+ * without a lock. So a late chunk would undo a change of the members, and repeated ones could tear
+ * the file. Thread-safe.
  */
 final class SnapshotMemberFilter implements ServerInterceptor {
     private final Supplier<RaftServer.Division> division;

@@ -30,8 +30,8 @@ import org.apache.ratis.util.MD5FileUtil;
 import org.apache.ratis.util.SizeInBytes;
 
 /**
- * State of a stopped controller in Raft's folder, which this class reads and writes without a Raft
- * server (P24).
+ * Reads and writes the state of a stopped controller in Raft's folder, without a Raft server. The
+ * recovery of a cluster needs this (P24).
  */
 public final class StoppedControllerState {
     /**

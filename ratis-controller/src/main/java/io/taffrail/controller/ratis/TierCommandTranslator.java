@@ -11,7 +11,9 @@ import io.taffrail.controller.decide.TierRequest;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Translator between commands about tiers and their messages. */
+/**
+ * Translates the controllers' commands about tiered storage to and from their protobuf messages.
+ */
 public final class TierCommandTranslator {
     private TierCommandTranslator() {}
 

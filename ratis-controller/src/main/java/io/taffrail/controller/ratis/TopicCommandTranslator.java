@@ -18,7 +18,10 @@ import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Translator between commands about topics and their messages. */
+/**
+ * Translates the controllers' commands that create, change and delete topics to and from their
+ * protobuf messages.
+ */
 final class TopicCommandTranslator {
     private TopicCommandTranslator() {}
 

@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Duties of the active controller. They start and end with that role. Runs on the controller's
- * thread, except {@link #active}.
+ * Starts and ends the work of the active controller when this node gains or loses that role. It
+ * also keeps asking for proof that a majority still follows this node, without which it does not
+ * count as active. Runs on the controller's thread, except {@link #active}.
  */
 final class ActiveControllerTasks {
     private static final Logger log = LoggerFactory.getLogger(ActiveControllerTasks.class);

@@ -18,7 +18,10 @@ import io.taffrail.model.cluster.MetadataChange;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.util.List;
 
-/** Responses to brokers about the changes that their clients requested. */
+/**
+ * Builds the active controller's response to a broker that has passed on an administrative change
+ * from a client. The response has the metadata changes, and the outcome for each partition.
+ */
 final class AdminChangeResponses {
     private static final int MAX_STUCK = 1_000;
 

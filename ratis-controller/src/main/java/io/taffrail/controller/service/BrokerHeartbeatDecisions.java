@@ -17,7 +17,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Rules for the commands that one broker's heartbeats cause. For one thread; times in nanoseconds.
+ * Decides which commands the heartbeats of one broker cause: to fence or unfence it, to record the
+ * state of its disks, or to begin its controlled shutdown. For one thread; times in nanoseconds.
  */
 final class BrokerHeartbeatDecisions {
     /** Maximum time that a leaving broker has to wait because its partitions need it (P11). */

@@ -9,7 +9,10 @@ import java.util.Deque;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** Contact of the active controller with one broker. Times in nanoseconds. */
+/**
+ * Records what the active controller knows about whether one broker is alive: its last contact, the
+ * state of its stream, and the probes of its process. Times are in nanoseconds.
+ */
 final class BrokerLiveness {
     /** Pauses between the probes of a broker's process. In practice they have no limit. */
     private static final Backoff PROBE_PAUSES =

@@ -16,9 +16,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Contact of the active controller with all brokers (P6). It decides which brokers count as dead,
- * and which may count as alive. This state is not replicated. Times are passed in, in nanoseconds
- * of one clock. For one thread.
+ * Tracks the active controller's contact with all brokers, and decides which of them count as dead,
+ * and which may count as alive (P6). This state is not replicated. Times are passed in, in
+ * nanoseconds of one clock. For one thread.
  */
 final class BrokerLivenessTracker {
     /**

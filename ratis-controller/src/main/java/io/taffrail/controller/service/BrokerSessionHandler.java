@@ -38,9 +38,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Work of the active controller for brokers' sessions. It registers brokers, answers heartbeats,
- * and proposes to fence and unfence brokers (P6). All of it runs on the controller's thread, so
- * that messages that have arrived are handled before a timer judges a broker.
+ * Serves the sessions of all brokers on the active controller. It registers brokers, answers
+ * heartbeats, and proposes to fence and unfence brokers (P6). All of it runs on the controller's
+ * thread, so that messages that have arrived are handled before a timer judges a broker.
  */
 final class BrokerSessionHandler {
     private static final Logger log = LoggerFactory.getLogger(BrokerSessionHandler.class);

@@ -12,9 +12,9 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * Session stream of one broker. gRPC's threads only pass on messages; the rest runs on the
- * controller's thread. One request is handled at a time, so a broker that sends faster than it gets
- * answers has to wait.
+ * Receives the stream on which one broker registers with the active controller and then sends its
+ * heartbeats. gRPC's threads only pass on messages; the rest runs on the controller's thread. One
+ * request is handled at a time, so a broker that sends faster than it gets answers has to wait.
  */
 final class BrokerSessionStream implements StreamObserver<SessionRequest> {
     private final BrokerSessionHandler duties;

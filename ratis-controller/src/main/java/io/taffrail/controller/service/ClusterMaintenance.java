@@ -28,11 +28,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodic work of the active controller, a little at a time. It returns leaderships to preferred
- * leaders (P7), moves replicas off brokers that are being decommissioned, adds replicas to growing
- * topics (P11), and ends a throttle when its moves have ended. It only proposes commands. They are
- * decided against the state at the time when they are applied. Runs on the controller's thread;
- * times in nanoseconds.
+ * Does the periodic work of the active controller, a little at a time. It returns leaderships to
+ * preferred leaders (P7), moves replicas off brokers that are being decommissioned, adds replicas
+ * to growing topics (P11), and ends a throttle when its moves have ended. It only proposes
+ * commands, which are decided against the state at the time when they are applied. Runs on the
+ * controller's thread; times in nanoseconds.
  */
 final class ClusterMaintenance {
     private static final Logger log = LoggerFactory.getLogger(ClusterMaintenance.class);

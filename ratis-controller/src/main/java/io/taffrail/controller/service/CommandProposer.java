@@ -11,8 +11,8 @@ import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The controllers' log as the services see it. Thread-safe. No method blocks until a majority
- * answers.
+ * Lets the controller's services propose commands to the Raft log, and read the state that was
+ * applied here. Thread-safe. No method blocks until a majority answers.
  */
 public interface CommandProposer {
     /** Returns the newest state that was applied here. */

@@ -15,7 +15,10 @@ import java.util.OptionalInt;
 import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
-/** Errors in the responses to failed calls. */
+/**
+ * Creates the gRPC errors with which a controller answers failed calls, such as NOT_CONTROLLER with
+ * the address of the active controller.
+ */
 final class ControllerCallErrors {
     private ControllerCallErrors() {}
 

@@ -37,8 +37,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Service of the active controller for brokers. It decodes requests, proposes commands and encodes
- * the results.
+ * Implements the gRPC service that brokers call on the active controller. It decodes requests,
+ * proposes commands and encodes the results.
  */
 final class ControllerGrpcService extends ControllerServiceGrpc.ControllerServiceImplBase {
     /** Number of ids in one block. A broker asks for another block once in a thousand producers. */

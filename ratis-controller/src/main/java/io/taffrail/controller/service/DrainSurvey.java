@@ -14,9 +14,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Measurements for decommissionings, for which the active controller asks the brokers in turn. If
- * figures stay missing, the moves go on without them, because the targets still pause copies that
- * do not fit. Runs on the controller's thread; times in nanoseconds.
+ * Collects the sizes of partitions and disks that the decommissioning of brokers needs, for which
+ * the active controller asks the brokers in turn. If figures stay missing, the moves go on without
+ * them, because the targets still pause copies that do not fit. Runs on the controller's thread;
+ * times in nanoseconds.
  */
 final class DrainSurvey {
     private static final Logger log = LoggerFactory.getLogger(DrainSurvey.class);

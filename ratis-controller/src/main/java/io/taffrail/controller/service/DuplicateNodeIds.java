@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Node ids that two running nodes use. The active controller notices them when one of the nodes
- * registers. Times in nanoseconds. Thread-safe.
+ * Remembers the node ids that two running nodes use at the same time, to warn the operator. The
+ * active controller notices them when one of the nodes registers. Times are in nanoseconds.
+ * Thread-safe.
  */
 final class DuplicateNodeIds {
     private static final Logger log = LoggerFactory.getLogger(DuplicateNodeIds.class);

@@ -10,9 +10,9 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Newest metadata image, and the latest deltas that led to it. The number of deltas and the number
- * of their changes are limited. Written by the thread that applies entries, read by the feed's
- * thread.
+ * Keeps the newest metadata image and the latest deltas that led to it, for the metadata feed. The
+ * number of deltas and the number of their changes are limited, so a broker that is too far behind
+ * gets the image. Written by the thread that applies entries, and read by the feed's thread.
  */
 final class MetadataDeltaRing {
     private final int maxDeltas;

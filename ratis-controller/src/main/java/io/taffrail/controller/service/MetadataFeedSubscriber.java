@@ -18,9 +18,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follower of the metadata feed. It has a place in the ring and at most one piece that is being
- * sent. Nothing is queued for it: a follower that is too slow loses its place and gets a new image.
- * Used only by the feed's thread; times in nanoseconds.
+ * Sends the metadata feed to one broker that follows it. It keeps the broker's position in the
+ * {@link MetadataDeltaRing}, and at most one image or delta that is being sent. Nothing is queued:
+ * a broker that is too slow loses its position and gets a new image. Used only by the feed's
+ * thread; times in nanoseconds.
  */
 final class MetadataFeedSubscriber {
     private static final Logger log = LoggerFactory.getLogger(MetadataFeedSubscriber.class);

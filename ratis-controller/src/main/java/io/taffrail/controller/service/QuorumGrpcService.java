@@ -16,7 +16,10 @@ import io.taffrail.controller.quorum.Quorum;
 import io.taffrail.model.Futures;
 import java.util.concurrent.CompletableFuture;
 
-/** Service for introductions between controllers, and for changes of their group. */
+/**
+ * Implements the gRPC service through which controllers introduce themselves to each other, and
+ * through which the quorum's members or leader are changed.
+ */
 public final class QuorumGrpcService extends QuorumServiceGrpc.QuorumServiceImplBase {
     private final OwnIntroduction own;
     private final Quorum quorum;

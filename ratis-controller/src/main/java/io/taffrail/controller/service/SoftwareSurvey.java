@@ -18,8 +18,8 @@ import java.util.function.Supplier;
 import java.util.stream.Collectors;
 
 /**
- * Question to the other controllers which software they run. Used on the active controller. The
- * metadata do not contain this, because a controller need not be a broker.
+ * Asks the other controllers which software version they run. The metadata does not contain this,
+ * because a controller need not be a broker. Used on the active controller.
  */
 final class SoftwareSurvey {
     private static final Duration PATIENCE = Duration.ofSeconds(5);

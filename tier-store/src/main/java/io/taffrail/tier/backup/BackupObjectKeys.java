@@ -10,7 +10,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Keys of the objects of one cluster's backups. Pure.
+ * Builds and parses the keys under which one cluster's backups lie in the object store. Pure.
  *
  * <pre>
  * backups/CLUSTER/claims/ATTEMPT-RANDOM.claim

@@ -16,8 +16,9 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Backups of one cluster in a store. The index of an attempt that was not committed is as whole as
- * the others, so it counts as a point (B8).
+ * Lists the recovery points that one cluster has in an object store, and chooses among them for a
+ * restore. The index of a backup attempt that was never committed is as complete as the others, so
+ * it counts as a recovery point too (B8).
  *
  * @param points the newest first
  * @param successors clusters that have taken over from this one

@@ -9,7 +9,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Result of downloading all that a recovery point needs.
+ * Holds the result of verifying a recovery point by downloading everything that it needs: what it
+ * covers, and which offsets cannot be restored.
  *
  * @param topics number of those with records in the point
  * @param excluded names of the others

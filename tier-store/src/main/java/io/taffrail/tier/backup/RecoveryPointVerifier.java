@@ -28,8 +28,9 @@ import java.util.function.Predicate;
 import java.util.stream.IntStream;
 
 /**
- * Search for the records that a recovery point lacks (B10). Thread-safe. Futures fail with a {@link
- * StoreException} if the store does, so that an outage is never taken for a hole.
+ * Finds the records that a recovery point needs, but that are missing or damaged in the object
+ * store (B10). Its futures fail with a {@link StoreException} if the store fails, so that an outage
+ * is never reported as lost records. Thread-safe.
  */
 public final class RecoveryPointVerifier {
     /**

@@ -10,7 +10,11 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.function.Supplier;
 
-/** Downloads that tell a damaged object from a damaged transfer (S11). Blocks. */
+/**
+ * Downloads bytes from the object store, and downloads them again if they do not match their
+ * checksum (S11). One mismatch may be a damaged transfer, so an object counts as damaged only if
+ * the same wrong bytes arrive twice. Blocks.
+ */
 public final class CheckedDownloads {
     private static final int ATTEMPTS = 3;
 

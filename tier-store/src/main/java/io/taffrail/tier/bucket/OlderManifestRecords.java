@@ -8,8 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Records below the log start of a partition's highest manifest that an older manifest names, and
- * whose objects are in the store (S14). A backup that only adds files has them after each trim or
+ * Describes records that are still in the object store although a restore would skip them: they lie
+ * below the log start offset of the partition's highest manifest, and only an older manifest names
+ * them (S14). A backup of the store that only adds files has such records after each trim or
  * expiry. Pure.
  *
  * @param manifest the older manifest

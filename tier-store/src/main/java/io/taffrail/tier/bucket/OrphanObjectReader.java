@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Reader of data objects whose manifest or page is lost, from their own footers. Blocks. */
+/**
+ * Reads data objects whose manifest or manifest page is lost. It learns their offsets from the
+ * footer that each object has. Blocks.
+ */
 record OrphanObjectReader(PartitionObjects objects, Map<ObjectKey, Long> sizes) {
     /** Maximum size of a footer's last field, the reference to the producers. */
     private static final int TAIL_BYTES = 32;

@@ -11,7 +11,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
-/** Requests to a store for many items, a limited number at a time. */
+/**
+ * Runs one blocking request to the object store for each item of a list, with a limited number in
+ * progress at a time.
+ */
 public final class ParallelStoreRequests {
     /** Number of requests at a time. It leaves half of a broker's threads to its readers. */
     private static final int LANES = 16;

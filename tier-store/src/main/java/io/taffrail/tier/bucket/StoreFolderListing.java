@@ -5,7 +5,10 @@ import io.taffrail.tier.store.ObjectStore;
 import io.taffrail.tier.store.StoreException;
 import java.util.List;
 
-/** Listing of a folder through all its pages. Blocks. */
+/**
+ * Visits all objects in a folder of the object store, page after page, in the order of their keys.
+ * Blocks.
+ */
 public final class StoreFolderListing {
     private StoreFolderListing() {}
 

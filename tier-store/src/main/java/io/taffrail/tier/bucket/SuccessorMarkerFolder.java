@@ -12,8 +12,9 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Folder with one object for each successor that has taken over a tier or a cluster's backups. All
- * methods block.
+ * Records in the object store who has taken over a tier or a cluster's backups. It is a folder with
+ * one marker object for each successor, so that two who claim at the same time notice each other
+ * without a conditional PUT. All methods block.
  */
 public record SuccessorMarkerFolder(ObjectStore store, String folder) {
     /** Returns the successors. There is more than one after a failure. */

@@ -20,8 +20,9 @@ import java.util.concurrent.Executor;
 import java.util.stream.IntStream;
 
 /**
- * Topics in a store, found from their manifests and listings. Thread-safe. Futures fail with a
- * {@link StoreException} if the store does.
+ * Finds the tiered topics in an object store from its manifests and listings alone, without the
+ * cluster's metadata. Its futures fail with a {@link StoreException} if the store fails.
+ * Thread-safe.
  *
  * @param threads executor for requests, which block
  */

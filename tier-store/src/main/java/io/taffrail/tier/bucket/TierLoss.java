@@ -2,7 +2,7 @@
 package io.taffrail.tier.bucket;
 
 /**
- * Difference between what was uploaded of a partition and what the store has.
+ * Describes records of a partition that were uploaded, but that the object store no longer has.
  *
  * @param offsets number of offsets that are known to be lost. Without a manifest there may be more
  * @param message cause, and what a restore would give

@@ -17,8 +17,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
- * Topic of a tier that has lost all manifests, and with them its name, settings and id (S14). The
- * entries' checksums cover that id, so the topic gets another one that gives the same checksums.
+ * Reconstructs the topic of a tier that has lost all its manifests, and with them the topic's name,
+ * settings and id (S14). The checksums of the entries cover that id, so a random new one would make
+ * them invalid. The topic therefore gets another id that gives the same checksums.
  */
 public final class TierWithoutManifests {
     private static final int REPLICAS = 3;

@@ -13,7 +13,10 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Bytes of manifests, and what follows from a manifest alone. Pure. */
+/**
+ * Encodes and decodes the manifest of a tiered partition, which lists its uploaded objects. It also
+ * computes what follows from a manifest alone, such as the size and the leader epochs. Pure.
+ */
 public final class ManifestFormat {
     /** Limit for a download. A manifest with a petabyte has less than a tenth of it. */
     public static final int MAX_BYTES = 64 << 20;

@@ -9,7 +9,8 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Frame around a protobuf message in an object. Numbers are big-endian. Pure.
+ * Wraps a protobuf message for the object store in a magic number, a format version and a checksum.
+ * Numbers are big-endian. Pure.
  *
  * <pre>4 magic   4 version   message   4 CRC-32C of everything before</pre>
  */

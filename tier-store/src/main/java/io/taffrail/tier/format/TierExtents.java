@@ -8,7 +8,10 @@ import java.nio.ByteBuffer;
 import java.util.List;
 import java.util.function.Function;
 
-/** Arithmetic on the extents of chunks, objects and pages. Pure. */
+/**
+ * Joins and searches the extents of a tier's chunks, objects and pages. An extent is a range of
+ * offsets, with its size and its highest timestamps. Pure.
+ */
 public final class TierExtents {
     /** Highest time of an extent without records. */
     public static final long NO_TIME = Long.MIN_VALUE;

@@ -15,9 +15,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Search by time in a {@link TieredLogReader}. The times in manifest and footers lead to one chunk,
- * so that it downloads little. Thread-safe. Throws a {@link NotLoadedException} instead of
- * blocking.
+ * Finds an offset by timestamp among the uploaded records of a {@link TieredLogReader}. The
+ * timestamps in the manifest and the footers lead to one chunk, so the search downloads little. It
+ * throws a {@link NotLoadedException} instead of blocking. Thread-safe.
  *
  * @param fromOffset log start: earlier records are deleted
  */

@@ -19,8 +19,9 @@ import java.util.Optional;
 import java.util.function.Function;
 
 /**
- * Records of one manifest, as a reader with one isolation sees them (S9). Thread-safe. No method
- * blocks: it throws a {@link NotLoadedException} instead.
+ * Reads the uploaded records that one manifest lists, as a reader with one isolation level sees
+ * them (S9). No method blocks: if bytes must be downloaded first, it throws a {@link
+ * NotLoadedException}, and the caller tries again later. Thread-safe.
  */
 public final class TieredLogReader {
     /** Downloads at a time for one reader. With 30 ms for each, eight give only 150 MB/s. */

@@ -8,7 +8,10 @@ import java.nio.charset.StandardCharsets;
 import java.util.Objects;
 import org.apache.hc.core5.http.HttpResponse;
 
-/** Body of a refusal by a store or a proxy. Stateless. */
+/**
+ * Reads the body of an HTTP error from an object store or a proxy, and turns it into plain text for
+ * a message. Stateless.
+ */
 final class HttpErrorBody {
     private static final int MAX_ERROR_BYTES = 64 << 10;
 

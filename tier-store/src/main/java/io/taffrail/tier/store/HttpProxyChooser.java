@@ -23,8 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Choice of an HTTP proxy, by Java's properties and then by the usual variables. Thread-safe. It
- * resolves no names.
+ * Chooses the HTTP proxy for requests to the object store: first by Java's system properties, then
+ * by the usual environment variables. It resolves no host names. Thread-safe.
  */
 final class HttpProxyChooser {
     private static final Logger LOG = LoggerFactory.getLogger(HttpProxyChooser.class);

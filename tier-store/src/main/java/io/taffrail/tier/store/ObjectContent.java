@@ -7,7 +7,10 @@ import java.io.InputStream;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/** Bytes of a new object. A store refuses them if they do not match their digest (S12). */
+/**
+ * Supplies the bytes of an object that is to be uploaded, with their length and digest. The store
+ * refuses bytes that do not match the digest (S12).
+ */
 public interface ObjectContent {
     long bytes();
 

@@ -6,8 +6,9 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * Stream of a {@link ObjectContent} that fails if the length is wrong. It fails before it returns
- * the last bytes, so a store never receives the whole object then. For one thread.
+ * Streams a {@link ObjectContent} for an upload, and fails if its length is not the declared one.
+ * It fails before it returns the last bytes, so the store never receives such an object whole. For
+ * one thread.
  */
 final class ObjectContentStream extends InputStream {
     private final ObjectContent content;

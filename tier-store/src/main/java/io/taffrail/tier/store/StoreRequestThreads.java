@@ -13,9 +13,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Threads that carry out requests, so that their callers can stop waiting. Nothing ends a call into
- * a dead NFS mount or a lookup in DNS, and an interrupt would close the log files that an upload
- * reads. So a request that hangs keeps its thread until it returns. Thread-safe.
+ * Runs requests to the object store on separate threads, so that their callers can stop waiting.
+ * Nothing ends a call into a dead NFS mount or a DNS lookup, and an interrupt would close the log
+ * files that an upload reads. So a request that hangs keeps its thread until it returns.
+ * Thread-safe.
  */
 final class StoreRequestThreads implements AutoCloseable {
     static final int MAX_THREADS = 128;

@@ -12,8 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Objects that former leaders have stored after the committed manifest, where no sweep reaches them
- * (S6). All methods block.
+ * Finds the objects that former leaders of a partition have uploaded after the committed manifest,
+ * and deletes their manifests except the highest. A {@link TierSweep} never reaches them, because
+ * it deletes only what was named before that manifest (S6). All methods block.
  */
 public final class FormerLeaderUploads {
     private static final Logger LOG = LoggerFactory.getLogger(FormerLeaderUploads.class);

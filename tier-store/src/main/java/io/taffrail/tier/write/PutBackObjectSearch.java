@@ -13,7 +13,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Search for objects that were put back beside a live topic (S6). For one thread. Blocks.
+ * Detects that deleted objects of a live topic were put back into the object store, so that a
+ * {@link TierSweep} does not delete them again (S6). For one thread. Blocks.
  *
  * <p>Suppose a leader has deleted all objects below offset 200, and the log now starts at 300. An
  * object that ends at 300 was left by a crash or a failed upload. One that ends at 200 has appeared

@@ -13,9 +13,10 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * Progress of the deletion of a tier, which tells objects that were put back from late uploads
- * (S7). Names only rise (S2). If the deletion has removed 3-17, then 3-18 is an upload that was in
- * progress, but 3-17 and 2-40 come from a backup. Pure.
+ * Records how far the deletion of a tier has come, so that objects which someone has put back can
+ * be told from late uploads (S7). This works because the names of objects only rise (S2). If the
+ * deletion has removed 3-17, then 3-18 is an upload that was in progress, but 3-17 and 2-40 come
+ * from a backup. Pure.
  *
  * @param highest highest deleted key in each folder
  */

@@ -23,8 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletion of objects that no manifest can need (S6, S7). It depends on no clock and no leadership.
- * All methods block.
+ * Collects the garbage of a tiered partition: it deletes the objects that no manifest can need (S6,
+ * S7). It decides by the names of objects, and depends on no clock and no leadership. All methods
+ * block.
  */
 public final class TierSweep {
     private static final Logger LOG = LoggerFactory.getLogger(TierSweep.class);

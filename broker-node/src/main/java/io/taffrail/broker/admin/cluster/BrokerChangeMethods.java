@@ -23,7 +23,9 @@ import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Methods of AdminService that remove a broker or replace its disk. The active controller decides.
+ * Handles the AdminService methods that unregister a broker or replace its disk. It passes each
+ * request to the active controller, which decides, and builds the response from the changes that
+ * the controller made.
  */
 public final class BrokerChangeMethods {
     private static final Duration AT_MOST = Duration.ofSeconds(30);

@@ -7,7 +7,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Number of replicas and leaderships of a broker. Counting them takes a walk over the whole image.
+ * Holds how many replicas a broker has, in all and in each data directory, and how many partitions
+ * it leads. Counting them takes a walk over the whole metadata image.
  */
 record BrokerReplicaCounts(
         int replicaCount, int leaderCount, Map<DirectoryId, Integer> byDirectory) {

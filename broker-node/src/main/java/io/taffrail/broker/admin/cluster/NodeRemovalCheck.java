@@ -8,7 +8,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Rule for when a node can be removed for good. */
+/**
+ * Tells whether a node can be removed from the cluster for good. That is not safe while it holds
+ * replicas, may get replicas of new topics, or is a controller.
+ */
 final class NodeRemovalCheck {
     private NodeRemovalCheck() {}
 

@@ -7,7 +7,8 @@ import io.taffrail.model.cluster.PartitionEntry;
 import java.util.Optional;
 
 /**
- * Progress of a reassignment, for all replicas that it adds together.
+ * Holds how far a partition's reassignment has got, in bytes, summed over all replicas that it
+ * adds.
  *
  * @param copiedBytes bytes that the new replicas have
  * @param remainingBytes bytes that they lack

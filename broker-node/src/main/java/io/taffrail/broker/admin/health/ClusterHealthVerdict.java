@@ -16,7 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Verdict on a cluster's health from all its sources, for the API and for the metric. Pure. */
+/**
+ * Decides whether a cluster is healthy, and lists its problems and notices, for the API and for the
+ * health metric. It combines the metadata, the state of the controllers' quorum and the storage
+ * report of each broker. Pure.
+ */
 public final class ClusterHealthVerdict {
     /** Findings that brokers report among their notices, but under which clients' calls fail. */
     private static final Set<String> REFUSING =

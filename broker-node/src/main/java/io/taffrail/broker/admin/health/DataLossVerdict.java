@@ -17,8 +17,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Verdict on a cluster's health that includes possible losses, which only a broker's metadata
- * shows.
+ * Adds the partitions that may have lost acknowledged records to the verdict on a cluster's health,
+ * with advice for each cause. This is a separate step because only a broker's metadata shows these
+ * losses.
  */
 final class DataLossVerdict {
     private static final int NAMED = 3;

@@ -8,7 +8,10 @@ import io.taffrail.model.cluster.ReplicaEntry;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Counters of the partitions and replicas that are not healthy. */
+/**
+ * Counts the partitions and replicas in a metadata image that are not healthy, such as leaderless
+ * and under-replicated partitions and faulty replicas.
+ */
 public final class PartitionHealthCounts {
     private int partitions;
     private int leaderless;

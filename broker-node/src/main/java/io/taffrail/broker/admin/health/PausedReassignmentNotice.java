@@ -7,7 +7,10 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MoveHeadroom;
 import java.util.Optional;
 
-/** Finding that new replicas wait for space on their broker's disk. Pure. */
+/**
+ * Builds the health notice that reassignments are waiting, because a broker lacks the disk space to
+ * copy its new replicas. Pure.
+ */
 public final class PausedReassignmentNotice {
     private PausedReassignmentNotice() {}
 

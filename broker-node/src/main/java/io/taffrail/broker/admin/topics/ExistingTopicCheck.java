@@ -14,7 +14,12 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Answer to a CreateTopic with {@code exist_ok} whose topic exists. Pure. */
+/**
+ * Answers a CreateTopic request with {@code exist_ok} whose topic already exists. The topic stays
+ * as it is, and differences from the request become a warning. If the topic keeps fewer records
+ * than the request asks for, the request is refused, because the program may rely on those records.
+ * Pure.
+ */
 final class ExistingTopicCheck {
     private ExistingTopicCheck() {}
 

@@ -17,8 +17,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Check that a topic has no records, whose keys more partitions would move. Only the leaders know
- * that, so the controllers cannot check it. Thread-safe.
+ * Checks that a topic is empty before it gets more partitions. With more partitions most keys move,
+ * so their new records could overtake the old ones. Only the leaders know whether a topic has
+ * records, so the controllers cannot make this check. Thread-safe.
  */
 public final class KeyReorderingCheck {
     /** The leaders of a topic that has just been created may need a moment to open their logs. */

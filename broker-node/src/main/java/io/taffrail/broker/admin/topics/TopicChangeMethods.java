@@ -40,8 +40,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Function;
 
 /**
- * Methods of AdminService that change topics. They check the form of a request, send it unchanged
- * to the active controller, and return what the controller changed.
+ * Handles the AdminService methods that change topics. Each checks the form of its request, sends
+ * it on to the active controller, and returns what the controller changed.
  */
 public final class TopicChangeMethods {
     private static final Duration AT_MOST = Duration.ofSeconds(30);

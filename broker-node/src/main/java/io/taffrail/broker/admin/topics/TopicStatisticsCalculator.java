@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.function.Predicate;
 import java.util.function.ToLongFunction;
 
-/** Sums over the reports of a topic's leaders. */
+/**
+ * Computes the statistics of a topic, such as its size and its number of offsets, by adding up the
+ * reports of its partitions' leaders.
+ */
 final class TopicStatisticsCalculator {
     private TopicStatisticsCalculator() {}
 

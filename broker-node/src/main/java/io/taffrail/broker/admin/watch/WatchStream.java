@@ -19,9 +19,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Stream that reports changes to a client, as fast as the client reads. Nothing is queued: while
- * the stream has no room, no responses are created, and the next one covers all changes since the
- * last.
+ * Sends changes to a client that watches the cluster or its topics, as fast as the client reads.
+ * Nothing is queued for a slow client: while the stream has no room, no responses are created, and
+ * the next one covers all changes since the last.
  *
  * <p>Any thread may call {@link #wake}. The work is done on the executor, by one thread at a time.
  */

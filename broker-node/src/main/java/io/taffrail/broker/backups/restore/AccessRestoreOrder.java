@@ -8,7 +8,11 @@ import io.taffrail.model.access.UserChange;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Decision on the order in which a restore adds users, rules and quotas. */
+/**
+ * Splits the users, access rules and quotas of a recovery point into batches, in the order in which
+ * a restore must add them. The users come first, because otherwise an issuer's tokens with their
+ * names would get their rules (U7).
+ */
 final class AccessRestoreOrder {
     private static final int BATCH = 1_000;
 

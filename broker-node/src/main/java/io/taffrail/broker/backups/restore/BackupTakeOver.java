@@ -18,8 +18,10 @@ import java.util.UUID;
 import java.util.function.Function;
 
 /**
- * Markers by which a new cluster takes over the backups and the tiers of a former one (B16). All
- * methods block. Refusals are thrown for the client.
+ * Lets a restored cluster take over the backups and tiers of the former cluster, by writing markers
+ * to the object store (B16). A cluster that finds such a marker stops its uploads and backups, so
+ * that two clusters do not write to the same place. All methods block. Refusals are thrown as
+ * exceptions for the client.
  *
  * @param isForced whether to depose a cluster that has taken over before
  */

@@ -14,7 +14,10 @@ import io.taffrail.model.cluster.TopicEntry;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What an operator learns about a restore before it changes anything. Pure. */
+/**
+ * Describes a planned restore from a recovery point, so that the operator sees it before anything
+ * changes: the topics with their offsets, the records that will be lost, and warnings. Pure.
+ */
 final class ClusterRestorePreview {
     private static final int NAMED_LOSSES = 100;
     private static final int NAMED_TOPICS = 5;

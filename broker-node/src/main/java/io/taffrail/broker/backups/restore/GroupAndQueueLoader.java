@@ -28,8 +28,9 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Way of groups and queues from a recovery point to their coordinators (B22). Each coordinator's
- * broker reads the store itself, so that no message limits the size of a queue. Thread-safe.
+ * Reads the consumer groups and work queues of a deleted topic from a recovery point, and hands
+ * them to their coordinators (B22). Each coordinator's broker reads the object store itself, so
+ * that no message limits the size of a queue. Thread-safe.
  */
 public final class GroupAndQueueLoader implements BackupAccess.GroupsAndQueues {
     private static final Duration AT_MOST = Duration.ofMinutes(10);

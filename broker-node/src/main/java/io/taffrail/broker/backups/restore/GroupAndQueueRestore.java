@@ -25,8 +25,10 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Part of an undelete that brings back the topic's groups and queues (B22). Each step begins when
- * the one before it has ended. Refusals are thrown for the client.
+ * Brings back the consumer groups and work queues of a deleted topic, as one part of its undelete
+ * (B22). It finds them in the recovery point and has their coordinators store them, before the
+ * topic is created. Each step begins when the one before it has ended. Refusals are thrown as
+ * exceptions for the client.
  */
 final class GroupAndQueueRestore {
     private static final Duration COMMAND_AT_MOST = Duration.ofSeconds(60);

@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Way of one log to the end that it had in a recovery point (B13). For one thread at a time. */
+/**
+ * Restores one replica's log from a recovery point: it downloads the entries that the log lacks and
+ * appends them, until the log ends where it ended in the point (B13). For one thread at a time.
+ */
 final class LogRestore {
     private final PartitionLog log;
     private final PendingRestoreRange range;

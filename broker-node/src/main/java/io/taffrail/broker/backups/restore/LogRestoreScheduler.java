@@ -30,9 +30,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetching of restored records for all replicas of a broker (B13). Each replica reads the store
- * itself, so it does not matter which one leads. Belongs to the timer's thread, but any thread may
- * ask for a fill or for the failures.
+ * Runs a {@link LogRestore} for each restored replica of this broker, with a limit on concurrent
+ * downloads and their memory, and retries those that fail (B13). Each replica reads the object
+ * store itself, so it does not matter which one leads. Belongs to the timer's thread, but any
+ * thread may ask it to fill a log or for the failures.
  */
 public final class LogRestoreScheduler implements ReplicaBackups.Filler {
     private static final Logger LOG = LoggerFactory.getLogger(LogRestoreScheduler.class);

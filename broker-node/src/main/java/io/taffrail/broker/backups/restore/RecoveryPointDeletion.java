@@ -21,7 +21,10 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Method of AdminService that deletes recovery points before they expire. Thread-safe. */
+/**
+ * Handles AdminService.DeleteRecoveryPoints, which deletes recovery points before they expire. It
+ * refuses while a restore is in progress, because the restore needs its point. Thread-safe.
+ */
 public record RecoveryPointDeletion(ClusterView view, ControllerRequests controller) {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryPointDeletion.class);
     private static final Duration AT_MOST = Duration.ofSeconds(60);

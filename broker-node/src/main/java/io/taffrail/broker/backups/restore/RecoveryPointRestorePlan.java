@@ -34,8 +34,9 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Topics that a restore creates from a recovery point (B12, B14). Pure. New ids derive from a seed,
- * so a restore that is repeated plans the same.
+ * Plans the topics that a restore creates from a recovery point, and the controller commands that
+ * create them (B12, B14). New ids derive from a seed, so a restore that is repeated plans the same.
+ * Pure.
  *
  * @param topics the chosen topics of the index
  * @param copyName name under which the only topic is restored as a copy (B23)

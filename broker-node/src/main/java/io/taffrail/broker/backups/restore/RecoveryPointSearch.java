@@ -39,8 +39,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Search for the recovery point that a request means, and for what it lacks (B10). Thread-safe.
- * Refusals are thrown for the client.
+ * Finds the recovery point that a restore request means, and checks which of its objects the object
+ * store lacks (B10). Refusals are thrown as exceptions for the client. Thread-safe.
  *
  * @param downloads number of pieces that may be in memory at once
  */

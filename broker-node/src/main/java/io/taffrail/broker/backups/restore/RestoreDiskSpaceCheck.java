@@ -14,8 +14,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Check that the records of a restore fit on the brokers' disks, before a take-over makes it final
- * (B10). Pure.
+ * Checks that the records of a restore fit on the brokers' disks (B10). It runs before the new
+ * cluster takes over the backups, because that makes the restore final. Pure.
  */
 final class RestoreDiskSpaceCheck {
     private static final long MB = 1_000_000;

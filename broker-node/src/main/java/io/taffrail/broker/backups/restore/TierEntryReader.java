@@ -12,7 +12,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Reader of the entries that a point has in a tier, for a copy of its topic (B23). */
+/**
+ * Reads the entries that a recovery point does not store itself, because they are in the topic's
+ * tier. A restore needs them when it creates a copy of the topic, which has no tier (B23).
+ */
 final class TierEntryReader {
     private TierEntryReader() {}
 

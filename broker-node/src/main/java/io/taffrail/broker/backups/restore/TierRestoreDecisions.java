@@ -17,7 +17,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Decisions on what a restore takes from the store (S14). Pure. Refusals are thrown for the client.
+ * Decides which tier in the object store a topic is restored from, and refuses a restore that would
+ * lose records without the operator's consent (S14). It never guesses between two tiers with the
+ * same topic name. Pure. Refusals are thrown as exceptions for the client.
  */
 final class TierRestoreDecisions {
     private static final int NAMED = 5;

@@ -60,7 +60,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * AdminService.RestoreTopic: creates a topic from the manifests in the store (S14). Thread-safe.
+ * Handles AdminService.RestoreTopic, which creates a topic from the manifests that its tier has in
+ * the object store (S14). It uses no recovery point. Thread-safe.
  */
 public final class TierRestoreMethod {
     private static final Logger LOG = LoggerFactory.getLogger(TierRestoreMethod.class);

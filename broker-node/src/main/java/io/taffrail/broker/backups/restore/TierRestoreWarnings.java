@@ -13,7 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Forecast of what a restore leaves out, and of what the cluster then deletes (S14). Pure. */
+/**
+ * Warns the operator, before a topic is restored from its tier, about the records that the restore
+ * leaves out and those that the cluster will then delete (S14). Pure.
+ */
 final class TierRestoreWarnings {
     private TierRestoreWarnings() {}
 

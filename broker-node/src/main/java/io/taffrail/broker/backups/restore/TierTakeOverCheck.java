@@ -20,8 +20,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Check before a topic takes over its former tier, whose sweep deletes all objects that the topic
- * does not need. The former cluster may have uploaded more since the restore (S14). Thread-safe.
+ * Looks for records that only a restored topic's former tier has, before the topic takes that tier
+ * over. After that, the sweep deletes all objects that the topic does not need, and the former
+ * cluster may have uploaded more since the restore (S14). Thread-safe.
  */
 record TierTakeOverCheck(TierCatalog bucket, MetadataImage image, TopicTier tier) {
     private static final int NAMED = 3;

@@ -18,7 +18,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Backups of this broker, for the methods that list, take and restore recovery points.
+ * Gives the admin methods that list, take and restore recovery points what they need of this
+ * broker's backups: their schedule, a way to take a point, and the steps that delete and undelete a
+ * topic.
  *
  * @param interval time between two points, if the broker takes them regularly
  * @param takePoint takes a point within a time, or fails with the refusal for the client

@@ -33,9 +33,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Check before tiering or backups are turned on: all live brokers must reach the same store, and
- * may do everything there (S13). So a wrong bucket, key or permission is named at once.
- * Thread-safe.
+ * Checks, before tiering or backups are turned on, that all live brokers reach the same object
+ * store and may do everything there (S13). So the operator learns of a wrong bucket, key or
+ * permission at once. Thread-safe.
  */
 public final class ObjectStoreCheck {
     private static final Logger LOG = LoggerFactory.getLogger(ObjectStoreCheck.class);

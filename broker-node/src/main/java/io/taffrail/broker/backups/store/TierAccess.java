@@ -13,7 +13,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 
 /**
- * Object store of this broker, for the methods that turn tiering on.
+ * Gives the admin methods that turn tiering on this broker's object store, and a way to ask other
+ * brokers whether they can use it too.
  *
  * @param threads executor for requests to the store, which block
  * @param ids returns random ids

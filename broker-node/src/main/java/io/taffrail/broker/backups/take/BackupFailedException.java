@@ -7,7 +7,10 @@ import java.io.IOException;
 import java.util.Objects;
 import org.slf4j.LoggerFactory;
 
-/** Reason why no recovery point can be taken at present, in words for an operator. */
+/**
+ * Thrown if no recovery point can be taken at present. The message gives the reason in words for an
+ * operator.
+ */
 public final class BackupFailedException extends RuntimeException {
     private static final long serialVersionUID = 1;
 

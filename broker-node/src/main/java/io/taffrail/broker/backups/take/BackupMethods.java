@@ -33,8 +33,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Part of one broker in the attempts to take a recovery point. It works for one attempt at a time,
- * the latest. Thread-safe. No method blocks. They fail with an {@link BackupFailedException}.
+ * Does one broker's part of taking a recovery point: it prepares the logs that it leads, holds
+ * their high watermarks, releases them, and copies the logs. It works for one attempt at a time,
+ * the latest. Thread-safe. No method blocks, and each fails with an {@link BackupFailedException}.
  */
 public final class BackupMethods {
     private static final Duration METADATA_WITHIN = Duration.ofSeconds(3);

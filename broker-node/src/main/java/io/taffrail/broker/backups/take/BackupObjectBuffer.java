@@ -12,8 +12,9 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Data object on its way to the store. One thread fills it, and passes it on when it is sealed. It
- * consists of small arrays, so that a small heap need not find room for a large one.
+ * Collects the bytes of one backup object until it is uploaded to the object store. It consists of
+ * small arrays, so that a small heap need not find room for a large one. One thread fills it, and
+ * passes it on when it is sealed.
  */
 final class BackupObjectBuffer {
     private final BackupObjectName name;

@@ -18,8 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
 /**
- * Calls of BackupService, at this broker or another. Failures are {@link BackupFailedException}s
- * that name the broker. Thread-safe.
+ * Calls BackupService at any broker, for the broker that takes a recovery point. A call to this
+ * broker goes directly to its {@link BackupMethods}. Each failure is an {@link
+ * BackupFailedException} that names the broker. Thread-safe.
  */
 public final class BackupServiceClient {
     private static final Duration AT_MOST = Duration.ofSeconds(10);

@@ -33,9 +33,9 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Copy of all logs that this broker has noted in one attempt (B4). One task at a time reads the
- * next object, while others store the earlier ones. Belongs to the timer's thread, but any thread
- * may end it.
+ * Copies all logs that this broker leads to the object store, in one attempt to take a recovery
+ * point (B4). One task at a time reads the next object from the logs, while other tasks upload the
+ * earlier ones. Belongs to the timer's thread, but any thread may end it.
  */
 final class BackupUpload {
     /** Size from which a piece has its own object. */

@@ -20,8 +20,9 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32C;
 
 /**
- * Copy of one log in one attempt, piece by piece. One thread at a time reads. Any thread may ask
- * for the pieces that are stored.
+ * Reads one log for one attempt to take a recovery point, and divides its entries into the pieces
+ * that are uploaded. It continues the pieces of an earlier copy where the {@link BackupPlan} allows
+ * that. One thread at a time reads. Any thread may ask for the pieces that are stored.
  */
 final class LogBackup {
     private static final int CHUNK_BYTES = 256 << 10;

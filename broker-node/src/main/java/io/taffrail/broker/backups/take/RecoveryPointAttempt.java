@@ -38,8 +38,10 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * One attempt to take a recovery point (B1 to B3). Each step begins when the one before it has
- * ended, on the thread that ended it. None blocks.
+ * Runs one attempt to take a recovery point of the whole cluster (B1 to B3). It has all leaders
+ * hold and note their high watermarks, has them copy their logs, stores the index, and commits the
+ * point at the controllers. Each step begins when the one before it has ended, on the thread that
+ * ended it. None blocks.
  */
 final class RecoveryPointAttempt {
     private static final Duration CONFIRM_WITHIN = Duration.ofSeconds(5);

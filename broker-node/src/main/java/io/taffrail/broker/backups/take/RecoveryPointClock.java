@@ -11,8 +11,8 @@ import java.util.concurrent.TimeUnit;
 
 /**
  * Measures the age of the newest recovery point with the monotonic clock (B18). Each point stores
- * the sum of these times, so no wall clock decides the age of an older one. Every broker keeps its
- * own, because it may have to take the next point. Thread-safe.
+ * the sum of these times, so a wrong wall clock cannot decide the age of an older one. Every broker
+ * keeps its own, because it may have to take the next point. Thread-safe.
  */
 public final class RecoveryPointClock {
     private final Clock clock;

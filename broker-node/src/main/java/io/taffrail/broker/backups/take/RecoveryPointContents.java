@@ -30,7 +30,10 @@ import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Parts of a recovery point that come from the metadata (B9). Pure. */
+/**
+ * Derives from the cluster's metadata what a recovery point contains: the logs that each leader
+ * must copy, and the index with the topics, their settings and the access rules (B9). Pure.
+ */
 public final class RecoveryPointContents {
     private RecoveryPointContents() {}
 

@@ -14,7 +14,7 @@ import java.util.function.IntPredicate;
 import java.util.stream.IntStream;
 
 /**
- * Decision which recovery points a cluster no longer needs (B18 to B20). Pure.
+ * Decides which recovery points a cluster no longer needs (B18 to B20). Pure.
  *
  * <p>With a retention of 7 days and points that are 9, 8, 6 and 0 days old, only the first expires.
  * The second is the one that a restore to 7 days ago takes.

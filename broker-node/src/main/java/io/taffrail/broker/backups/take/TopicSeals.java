@@ -24,8 +24,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Seals of topics that are about to be deleted (B21). The deleting broker renews them at all
- * others, so they end by themselves if it fails. Thread-safe.
+ * Stops all brokers from committing records of a topic that is about to be deleted, so that no
+ * record is acknowledged after its last recovery point (B21). Such a stop is called a seal. The
+ * deleting broker renews its seals at all others, so they end by themselves if it fails.
+ * Thread-safe.
  */
 public final class TopicSeals {
     private static final Duration LEASE = Duration.ofSeconds(10);

@@ -33,8 +33,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Coordinator of consumer groups as a pure function. Its caller appends the records of the decision
- * as one batch. If the log refuses them, the whole decision is discarded.
+ * Forms the pure core of the coordinator of consumer groups and transactions: it takes the state
+ * and a list of events, and returns a {@link CoordinatorResult}. Each kind of event goes to the
+ * class that decides about it. The caller appends the records of the decision as one batch. If the
+ * log refuses them, the whole decision is discarded.
  */
 public final class CoordinatorDecisions {
     private CoordinatorDecisions() {}

@@ -11,7 +11,10 @@ import io.taffrail.broker.coordinator.state.GroupTimeouts;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.List;
 
-/** Rules that the coordinators of a broker apply. */
+/**
+ * Defines the interface through which a broker's coordinators call the pure decisions. {@link
+ * #PROTOCOL} is the implementation that follows the protocol without changes.
+ */
 public interface CoordinatorRules {
     /** The rules of the protocol, without changes. */
     CoordinatorRules PROTOCOL =

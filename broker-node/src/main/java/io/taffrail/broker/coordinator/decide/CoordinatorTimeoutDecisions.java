@@ -19,7 +19,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Decisions that follow from the passing of time (G4, G13). */
+/**
+ * Decides what follows from the passing of time at a coordinator (G4, G13). It sends heartbeats,
+ * removes silent members, ends overdue revocations and leases, and regularly cleans up unused
+ * groups and writers.
+ */
 final class CoordinatorTimeoutDecisions {
     private CoordinatorTimeoutDecisions() {}
 

@@ -26,7 +26,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 
-/** Decisions about topics that are created, grow, are deleted and return (G7, G10, B22). */
+/**
+ * Decides what happens to consumer groups and transactions when a topic is created, gets more
+ * partitions, is deleted or is restored (G7, G10, B22). Positions are deleted only after the
+ * controllers have confirmed the metadata, because old metadata may lack a topic that exists.
+ */
 final class TopicChangeDecisions {
     private TopicChangeDecisions() {}
 

@@ -9,8 +9,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Link of a member whose coordinator is still being looked for. Keeps calls until it is found.
- * Thread-safe.
+ * Stands in for a group member's link to its coordinator while that coordinator is still being
+ * looked for. It keeps the member's calls, and passes them on in order once the coordinator is
+ * found. Thread-safe.
  */
 final class BufferingMemberLink implements MemberLink {
     private final List<Consumer<MemberLink>> waiting = new ArrayList<>();

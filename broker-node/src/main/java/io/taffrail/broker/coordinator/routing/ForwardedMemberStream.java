@@ -23,7 +23,11 @@ import java.util.OptionalInt;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Stream of a member whose client is connected to another broker. */
+/**
+ * Serves, at the coordinator's broker, the stream of a group member whose client is connected to
+ * another broker. It passes the member's requests to the coordinator, and the responses back to the
+ * forwarding broker.
+ */
 final class ForwardedMemberStream implements StreamHandler<AttendRequest>, GroupAccess.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(ForwardedMemberStream.class);
 

@@ -50,8 +50,9 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * Way from any broker to the coordinators of consumer groups. Creates their topic when a group
- * needs it. Thread-safe.
+ * Finds the coordinator of a consumer group, on this broker or on another one, and passes requests
+ * and members' streams to it. It creates the topic {@code __groups} when a group first needs it.
+ * Thread-safe.
  */
 public final class GroupRouter implements GroupAccess, WriterAccess, QueueAccess {
     private static final Duration AT_MOST = Duration.ofSeconds(15);

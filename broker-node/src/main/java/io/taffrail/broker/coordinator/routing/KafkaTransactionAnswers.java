@@ -23,7 +23,11 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** Answers of one coordinator to requests about staged writers. Thread-safe. */
+/**
+ * Answers the requests about one producer's Kafka transaction at a coordinator on this broker, such
+ * as adding partitions, committing offsets and ending it. It turns each request into an event, and
+ * the coordinator's reply into the response. Thread-safe.
+ */
 final class KafkaTransactionAnswers {
     private final GroupCoordinator coordinator;
     private final CommitChecks checks;

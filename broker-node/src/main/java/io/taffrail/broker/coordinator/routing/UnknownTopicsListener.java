@@ -9,9 +9,9 @@ import io.taffrail.model.cluster.MetadataImage;
 import java.util.List;
 
 /**
- * Listener of a member that adds the topics which do not exist to {@code joined}. The broker that
- * serves the client does this, because it knows a topic that the client has just created through
- * it, and the coordinator may not.
+ * Adds the names of the subscribed topics that do not exist to the {@code joined} response of a
+ * group member. The broker that serves the client does this, because it knows a topic that the
+ * client has just created through it, and the coordinator may not.
  */
 record UnknownTopicsListener(GroupAccess.Listener member, List<String> topics, ClusterView cluster)
         implements GroupAccess.Listener {

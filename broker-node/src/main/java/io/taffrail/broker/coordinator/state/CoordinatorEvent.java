@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Input of the coordinator: a message, the end of a stream, a request, or passing time. */
+/**
+ * Represents one input to the decisions of a group coordinator: a member's message, the end of a
+ * stream, a client's request, or passing time.
+ */
 public sealed interface CoordinatorEvent
         permits KafkaTransactionEvent,
                 CoordinatorEvent.Opened,

@@ -2,7 +2,8 @@
 package io.taffrail.broker.coordinator.state;
 
 /**
- * Memory that a decision must share with the rest of its broker (G18).
+ * Tells a coordinator's decision how much memory it may use: the broker's limits for consumer
+ * groups, and what the broker's other coordinators already occupy (G18).
  *
  * @param otherStoredBytes stored state of the other coordinators, and all positions that leaders
  *     are being asked for

@@ -7,7 +7,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Answer to an {@link CoordinatorEvent}. Sent once everything that it says is committed (G6). */
+/**
+ * Represents the coordinator's answer to an {@link CoordinatorEvent}. It is sent only once
+ * everything that it says is committed (G6).
+ */
 public sealed interface CoordinatorReply {
     /** The event has no answer. */
     record None() implements CoordinatorReply {}

@@ -4,7 +4,8 @@ package io.taffrail.broker.coordinator.state;
 import java.util.List;
 
 /**
- * Decision about a list of events.
+ * Holds what a coordinator has decided about a list of events: its next state, the records to
+ * append, and the messages and replies to send.
  *
  * @param next state after the decision; valid only if the log accepts the records
  * @param records what to append, as one batch; at most one record for each key

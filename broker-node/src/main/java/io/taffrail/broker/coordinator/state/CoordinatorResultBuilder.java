@@ -16,7 +16,11 @@ import java.util.OptionalLong;
 import java.util.Set;
 import org.pcollections.PMap;
 
-/** Decision in preparation: the state with all changes so far, and what must be done. */
+/**
+ * Builds a {@link CoordinatorResult} while the coordinator decides about a list of events. It holds
+ * the state with all changes so far, so each event sees the effects of the earlier ones. It also
+ * collects the records to append, the messages to send and the questions for leaders.
+ */
 public final class CoordinatorResultBuilder {
     private final DecisionTime now;
     private final GroupTimeouts timeouts;

@@ -4,7 +4,8 @@ package io.taffrail.broker.coordinator.state;
 import java.util.OptionalLong;
 
 /**
- * Time of a decision.
+ * Holds the time at which a coordinator decides, by three clocks. It is passed in, so that the
+ * decisions read no clock themselves.
  *
  * @param ms coordinator's own time for timeouts, which stops while the coordinator is delayed (G13)
  * @param wallMs milliseconds since 1970, for people

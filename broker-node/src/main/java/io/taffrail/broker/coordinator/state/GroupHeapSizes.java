@@ -4,7 +4,10 @@ package io.taffrail.broker.coordinator.state;
 import java.util.Collection;
 import java.util.List;
 
-/** Estimates of the heap that the state of groups occupies, in bytes (G18). */
+/**
+ * Estimates how many bytes of heap the state of consumer groups and writers occupies, so that the
+ * broker can keep it within its limits (G18).
+ */
 public final class GroupHeapSizes {
     /** Claim without metadata, and its entry in the table. */
     static final int CLAIM = 128;

@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Facts about a group that outlast its members.
+ * Holds the stored facts about a consumer group that outlast its members.
  *
  * @param generation highest one that a holder of its lease has reported (G19)
  * @param creator principal in whose share its positions count (G18)

@@ -2,7 +2,8 @@
 package io.taffrail.broker.coordinator.state;
 
 /**
- * State that the holder of a lease stores for the next one (G19).
+ * Holds the state that the holder of a group's lease, such as a Kafka gateway, stores for the next
+ * holder (G19). The coordinator treats it as opaque bytes.
  *
  * @param state its bytes as characters of Latin-1, which is immutable and takes no more memory
  * @param waitMs time for which the lease waits for the next holder

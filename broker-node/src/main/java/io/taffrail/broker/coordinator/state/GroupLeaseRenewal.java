@@ -2,7 +2,8 @@
 package io.taffrail.broker.coordinator.state;
 
 /**
- * Last renewal of a lease. Exists only in memory (G19).
+ * Holds the last renewal of a consumer group's lease: when the lease ends, and what its holder
+ * reported about the group. It exists only in memory (G19).
  *
  * @param deadlineMs time at which the lease ends
  * @param bytes estimate of the heap that the lease occupies with its report

@@ -9,7 +9,8 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * Member of a group, as the coordinator knows it. Exists only in memory.
+ * Holds what the coordinator knows about one member of a consumer group: its options, its stream,
+ * its deadlines, and the partitions that it must release. It exists only in memory.
  *
  * @param stream number of its newest stream; older ones do not count
  * @param deadlineMs time at which the member is removed unless it sends a message before

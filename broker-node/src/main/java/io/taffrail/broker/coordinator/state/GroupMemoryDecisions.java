@@ -9,8 +9,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decisions whether the state of groups may grow (G18). Each method returns the reason for a
- * refusal, or empty. A change that needs no more memory is never refused.
+ * Decides whether the state of consumer groups may grow within the broker's memory limits (G18).
+ * Each method returns the reason for a refusal, or empty. A change that needs no more memory is
+ * never refused.
  */
 public final class GroupMemoryDecisions {
     /** Topics that an owner may always bring back to a new coordinator, which knows only some. */

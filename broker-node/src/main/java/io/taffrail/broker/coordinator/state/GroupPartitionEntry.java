@@ -11,8 +11,9 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * Stored state of a partition in a group: who owns it, and where the next owner continues. One
- * record changes both (G2). Immutable.
+ * Holds what a consumer group stores about one partition: which member owns it, and the committed
+ * position at which the next owner continues. One record changes both (G2). The code calls this a
+ * claim. Immutable.
  *
  * <p>A broker holds up to a million of these, so the usual one is a single object of 56 bytes.
  */

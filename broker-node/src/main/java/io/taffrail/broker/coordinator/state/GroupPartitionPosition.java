@@ -5,7 +5,8 @@ import io.taffrail.model.LogPosition;
 import java.util.Optional;
 
 /**
- * Position of a group in a partition, as members and the coordinator exchange it.
+ * Holds the position of a consumer group in one partition, in the form in which members and the
+ * coordinator exchange it. Its grant is the fencing token of the partition's owner.
  *
  * @param topic name of the topic, for people
  * @param grant grant of the owner, or 0 from a program that is not a member

@@ -12,8 +12,9 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * Members of a group, and what the coordinator is doing for the group. Exists only in memory: a new
- * coordinator builds it again. Immutable.
+ * Holds the members of a consumer group, and the work that the coordinator still has to do for it:
+ * start offsets to look up, and a rebalance. It exists only in memory, so a new coordinator builds
+ * it again. Immutable.
  *
  * @param bytes estimate of the heap that the members occupy
  * @param seeking topics whose leaders were asked for start offsets

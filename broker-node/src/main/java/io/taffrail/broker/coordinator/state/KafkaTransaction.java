@@ -7,8 +7,10 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Transaction of a staged writer. It goes from idle to open with the first addition, to ending with
- * its decision, and back to idle with the last marker.
+ * Holds the transaction state of a Kafka producer, whose transactions span several requests. It
+ * lists the partitions and consumer groups that take part. It goes from idle to open with the first
+ * addition, to ending with its commit or abort, and back to idle with the last marker. The API
+ * calls such a producer a staged writer.
  *
  * @param number number of transactions that are decided, which is that of the open or next one
  * @param committed outcome of the last decided one

@@ -6,7 +6,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Event about a staged writer. */
+/**
+ * Represents an input to a coordinator about the transaction of a Kafka producer. It goes either to
+ * the producer's own coordinator, or to that of a consumer group whose positions the transaction
+ * commits.
+ */
 public sealed interface KafkaTransactionEvent extends CoordinatorEvent {
     long writerId();
 

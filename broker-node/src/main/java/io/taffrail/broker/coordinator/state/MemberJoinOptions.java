@@ -8,7 +8,8 @@ import java.util.SortedSet;
 import java.util.TreeSet;
 
 /**
- * Terms on which a member joins.
+ * Holds the options with which a member joins a consumer group, such as its topics and timeouts,
+ * and the identity of its client.
  *
  * @param topics names of the topics that it reads
  * @param rejoinTimeoutMs how long its partitions stay reserved after its connection closed

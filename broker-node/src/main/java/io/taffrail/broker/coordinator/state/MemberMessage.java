@@ -5,7 +5,10 @@ import io.taffrail.model.LogFailure;
 import java.util.List;
 import java.util.Optional;
 
-/** Message to a member. Sent once everything that it says is committed (G6). */
+/**
+ * Represents a message from the coordinator to a member of a consumer group: its partitions have
+ * changed, or its stream ends. It is sent only once everything that it says is committed (G6).
+ */
 public sealed interface MemberMessage {
     long stream();
 

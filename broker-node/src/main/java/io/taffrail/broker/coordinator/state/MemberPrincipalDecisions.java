@@ -4,7 +4,10 @@ package io.taffrail.broker.coordinator.state;
 import java.util.Collection;
 import java.util.Optional;
 
-/** Decisions that bind member ids and grants to the principal that received them (G17). */
+/**
+ * Binds the member ids and partition grants of a consumer group to the principal that received
+ * them, so that no other principal can use them (G17).
+ */
 public final class MemberPrincipalDecisions {
     private MemberPrincipalDecisions() {}
 

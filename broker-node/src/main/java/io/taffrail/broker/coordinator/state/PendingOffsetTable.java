@@ -5,7 +5,10 @@ import java.util.Optional;
 import org.pcollections.PMap;
 import org.pcollections.TreePMap;
 
-/** Pending positions in the coordinator's log, by group and writer. Immutable. */
+/**
+ * Holds all positions in a coordinator's log that wait for a Kafka transaction, by group and
+ * writer. Immutable.
+ */
 public record PendingOffsetTable(PMap<String, PMap<Long, PendingOffsets>> all, long bytes) {
     static final PendingOffsetTable EMPTY = new PendingOffsetTable(TreePMap.empty(), 0);
 

@@ -4,7 +4,8 @@ package io.taffrail.broker.coordinator.state;
 import java.util.List;
 
 /**
- * Positions of a group that wait for the transaction of a staged writer (K8).
+ * Holds the positions that a Kafka transaction has committed for one consumer group. They take
+ * effect only when the transaction commits (K8).
  *
  * @param grant number that tells them from those of the writer's other transactions
  * @param positions their grants tell in which order transactions have staged a partition

@@ -8,8 +8,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Answer of a partition's leader about the log around one position, and the rules that compare the
- * two (G16).
+ * Holds what a partition's leader has reported about its log around one position of a consumer
+ * group. Its methods tell whether the position fits that log, and how to correct it if not (G16).
  *
  * @param leaderEpoch present epoch of the partition
  * @param epochBefore epoch of the record before the position, if the log has it

@@ -6,7 +6,8 @@ import java.util.Map;
 import java.util.NavigableMap;
 
 /**
- * First offset of a partition that a queue or a group still needs (H1).
+ * Names the first offset of a partition that a work queue or a consumer group still needs. A queue
+ * holds records, and a group holds tombstones, against deletion by age (H1).
  *
  * @param holder name of that queue or group
  */

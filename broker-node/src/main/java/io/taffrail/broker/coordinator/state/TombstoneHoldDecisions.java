@@ -13,7 +13,9 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Decisions about the tombstones that groups have not read yet (H4).
+ * Decides which tombstones compaction must keep because consumer groups have not read them yet, and
+ * stops a group that has missed some (H4). The horizon is the offset after the last tombstone that
+ * was removed.
  *
  * <p>A position below the horizon proves no loss: a new group that loads a table passes all these
  * offsets, and never saw the deleted values. So each position stores whether it has held its

@@ -2,7 +2,8 @@
 package io.taffrail.broker.coordinator.state;
 
 /**
- * Position that a transaction stores (T6).
+ * Holds a position that a transaction commits for its consumer group, with the range in which the
+ * stored position must lie before (T6).
  *
  * @param fromOffset lowest offset that the group may have before
  * @param gapEndOffset highest such offset; the log has no record in between

@@ -3,5 +3,5 @@ package io.taffrail.broker.coordinator.state;
 
 import io.taffrail.model.ConfirmedShare;
 
-/** Records that a transaction has committed in one partition. */
+/** Describes the records that one transaction has committed in one partition. */
 public record TransactionPart(int number, PartitionId partition, ConfirmedShare records) {}

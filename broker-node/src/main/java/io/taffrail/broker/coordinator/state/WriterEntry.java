@@ -7,7 +7,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Stored state of a writer. An abort closes it, so a counter and a cause hold all its outcomes.
+ * Holds what a coordinator stores about one transactional producer (writer). An abort closes the
+ * writer, so a count of its commits and the cause of its close tell the outcomes of all its
+ * transactions.
  *
  * @param committedCount number of committed transactions, which is the number of the next one
  * @param digest hash of the request that committed last (T4)

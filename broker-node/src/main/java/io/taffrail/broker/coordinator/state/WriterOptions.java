@@ -4,7 +4,7 @@ package io.taffrail.broker.coordinator.state;
 import java.util.Optional;
 
 /**
- * Terms on which a writer was opened.
+ * Holds the options with which a client opened a transactional producer (writer).
  *
  * @param name name that only one writer of the group holds, or empty (T2)
  * @param replaces id of the writer that its process had before, or 0

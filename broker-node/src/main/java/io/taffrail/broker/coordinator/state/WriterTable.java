@@ -13,7 +13,10 @@ import org.pcollections.PSet;
 import org.pcollections.TreePMap;
 import org.pcollections.TreePSet;
 
-/** Writers in the coordinator's log: the last value of each. Immutable. */
+/**
+ * Holds the transactional producers (writers) in a coordinator's log: the last stored value of
+ * each. Immutable.
+ */
 public final class WriterTable {
     static final WriterTable EMPTY = new WriterTable(TreePMap.empty(), HashTreePMap.empty(), 0, 0);
 

@@ -32,8 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Membership of a client for which this broker consumes. Joins again by itself when the coordinator
- * fails, and stores the positions that the client commits. Belongs to the stream's thread.
+ * Acts as a member of a consumer group on behalf of the client of a Consume stream. It stores the
+ * positions that the client commits, and joins again by itself when the coordinator fails. Belongs
+ * to the stream's thread.
  */
 final class ConsumeGroupMember implements PartitionSource, GroupAccess.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(ConsumeGroupMember.class);

@@ -12,7 +12,8 @@ import io.taffrail.model.group.GrantedPosition;
 import java.util.List;
 
 /**
- * Checked options of a Consume stream, with defaults.
+ * Holds the options with which a client opened a Consume stream, after they were checked and their
+ * defaults filled in.
  *
  * @param decoded whether the client gets single records instead of batches
  * @param clientVerifies whether the client verifies the checksum of each batch

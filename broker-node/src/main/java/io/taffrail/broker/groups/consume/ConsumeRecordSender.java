@@ -34,9 +34,9 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Reads the partitions that a member owns, and sends their records to the client while few enough
- * are uncommitted. A partition whose leader fails is read on at the next leader. Belongs to the
- * stream's thread.
+ * Reads the partitions of a Consume stream and sends their records to the client, as long as few
+ * enough of them are uncommitted. If a partition's leader fails, it continues at the next leader.
+ * Belongs to the stream's thread.
  */
 final class ConsumeRecordSender implements FetchSlots.Receiver {
     private static final Duration READ_AGAIN = Duration.ofSeconds(1);

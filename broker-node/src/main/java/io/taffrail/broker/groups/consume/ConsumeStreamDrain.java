@@ -4,8 +4,10 @@ package io.taffrail.broker.groups.consume;
 import java.time.Duration;
 
 /**
- * Wait for a client's last commits before the broker ends its stream (C2). Decides whether records
- * are held back meanwhile, and when the wait is given up. Pure, and for one thread.
+ * Lets a client commit its last records before the broker ends its Consume stream (C2). It decides
+ * whether further records are held back meanwhile, and when the wait is given up. Holding them back
+ * throughout would be wrong, because a silent client may be waiting for more records before it
+ * commits. Pure, and for one thread.
  */
 final class ConsumeStreamDrain {
     private static final Duration PATIENCE = Duration.ofSeconds(5);

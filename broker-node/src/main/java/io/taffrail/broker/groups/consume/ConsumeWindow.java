@@ -7,8 +7,9 @@ import java.time.Duration;
 import java.util.List;
 
 /**
- * Flow control of a Consume stream: the limits of its terms and, unless the client chose them, its
- * {@link ConsumerPace} (C1). Pure, and for one thread.
+ * Controls the flow of a Consume stream by limiting its uncommitted records (C1). It applies the
+ * limits in the stream's {@link ConsumeOptions} and, unless the client chose them, the window of
+ * its {@link ConsumerPace}. Pure, and for one thread.
  */
 final class ConsumeWindow {
     /** Responses that the pace always allows, so that the client has one while a commit travels. */

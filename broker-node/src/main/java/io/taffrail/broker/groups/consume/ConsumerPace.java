@@ -4,8 +4,8 @@ package io.taffrail.broker.groups.consume;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Pace of a client, measured by its commits, and the window of uncommitted records that fits it
- * (C1). Pure, and for one thread.
+ * Measures from a client's commits how fast it processes records, and sizes the window of
+ * uncommitted records to fit (C1). Pure, and for one thread.
  *
  * <p>A client that commits nothing may be busy, or may wait for more records. The broker cannot see
  * which. So a full window grows, and the client's earlier commits decide how soon and how fast.

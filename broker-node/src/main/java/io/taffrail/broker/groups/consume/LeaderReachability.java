@@ -29,9 +29,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 
 /**
- * Knowledge of whether this broker is cut off from the leaders that its members need (C3). A stream
- * cannot tell that from its reads, which are also silent for a quiet partition and a busy client.
- * Probes are sent only while streams ask, and all streams share them. Thread-safe.
+ * Finds out whether this broker is cut off from the partition leaders that its Consume streams need
+ * (C3). A stream cannot tell that from its reads, which are also silent for a quiet partition and a
+ * busy client. So this class sends probes, but only while streams ask, and all streams share them.
+ * Thread-safe.
  */
 public final class LeaderReachability {
     /** Silence after which another node counts as out of reach. */

@@ -6,7 +6,11 @@ import io.taffrail.model.LogPosition;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Choice of the position at which a group continues if the log no longer has its own (G8, G9). */
+/**
+ * Chooses the position at which a consumer group continues if the log no longer has its own,
+ * because the offset is out of range or the log was truncated (G8, G9). That is the nearest
+ * position that exists.
+ */
 final class OutOfRangeDecisions {
     private OutOfRangeDecisions() {}
 

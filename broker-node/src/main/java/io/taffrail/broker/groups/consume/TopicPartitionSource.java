@@ -27,8 +27,8 @@ import java.util.OptionalLong;
 import java.util.stream.IntStream;
 
 /**
- * Partitions of one topic, for a client without a group (C7). Nothing is stored. Belongs to the
- * stream's thread.
+ * Gives a Consume stream without a consumer group the partitions of one topic to read (C7). No
+ * coordinator takes part, and no position is stored. Belongs to the stream's thread.
  */
 final class TopicPartitionSource implements PartitionSource {
     private static final Duration METADATA_WAIT = Duration.ofSeconds(2);

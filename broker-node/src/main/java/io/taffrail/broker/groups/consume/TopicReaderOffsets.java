@@ -26,7 +26,10 @@ import java.util.function.Function;
 import java.util.function.IntFunction;
 import java.util.stream.Collectors;
 
-/** Search for the offsets between which a reader without a group reads. For any thread. */
+/**
+ * Asks the leaders for the offsets at which a Consume stream without a group starts and, if it
+ * needs them, ends. Any thread may call it.
+ */
 final class TopicReaderOffsets {
     /**
      * Result of the search.

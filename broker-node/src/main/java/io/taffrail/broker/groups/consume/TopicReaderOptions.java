@@ -20,7 +20,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Checked terms of a reader without a group, with defaults.
+ * Holds what a Consume stream without a group wants to read: the topic, its partitions, and where
+ * to start and end. The values are checked, and their defaults are filled in.
  *
  * @param partitions partitions to read, ascending; empty for all
  * @param positions start in single partitions, by their numbers

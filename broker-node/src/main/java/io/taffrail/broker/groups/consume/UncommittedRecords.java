@@ -9,7 +9,10 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.Optional;
 
-/** Records that a client got and did not commit. Decides whether it may get more. */
+/**
+ * Counts the records and bytes that a Consume stream has delivered and its client has not committed
+ * yet. It decides from these whether the client may get more.
+ */
 final class UncommittedRecords {
     /** Response of one partition: records before {@code end}, and after those of the last one. */
     private record Delivered(long grant, long end, long bytes, long records) {}

@@ -16,8 +16,9 @@ import java.util.stream.Stream;
 import org.pcollections.TreePMap;
 
 /**
- * Decisions that keep time without a coordinator out of every expiry (G13). A coordinator writes
- * regularly while something can expire, so a longer gap in its log is time in which it did not run.
+ * Postpones the expiry of groups, positions and writers by the time in which no coordinator ran,
+ * because clients could not use them then (G13). A coordinator writes regularly while something can
+ * expire, so a longer gap in its log is time in which it did not run.
  */
 public final class CoordinatorDowntimeDecisions {
     /** Time without a write after which a coordinator decides {@link CoordinatorEvent.Running}. */

@@ -16,7 +16,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Decisions that store a {@link GroupHistoryEntry}. */
+/**
+ * Keeps the {@link GroupHistoryEntry} of a consumer group up to date: its highest generation, its
+ * creator, and the size of each topic when the group began to read it. A change is left out if
+ * there is no memory for it.
+ */
 public final class GroupHistoryDecisions {
     private GroupHistoryDecisions() {}
 

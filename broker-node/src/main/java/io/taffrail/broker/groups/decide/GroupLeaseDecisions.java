@@ -21,7 +21,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** Decisions about groups whose members another program keeps (G19). */
+/**
+ * Decides who holds the lease of a consumer group whose members another program manages, such as a
+ * Kafka gateway (G19). A holder takes, renews and returns the lease, and is fenced if it does not
+ * renew in time.
+ */
 public final class GroupLeaseDecisions {
     private GroupLeaseDecisions() {}
 

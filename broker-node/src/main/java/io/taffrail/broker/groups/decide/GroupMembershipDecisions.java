@@ -32,7 +32,10 @@ import org.pcollections.HashTreePMap;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
-/** Decisions about members that join, speak, leave and disappear (G3, G4, G11). */
+/**
+ * Decides what happens when a member of a consumer group joins, sends a message, leaves or loses
+ * its stream (G3, G4, G11).
+ */
 public final class GroupMembershipDecisions {
     private GroupMembershipDecisions() {}
 

@@ -13,8 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Decisions about the names of topics that a group remembers. Positions are deleted with their
- * topic, so only the name shows that a topic was created after the group began to read it (G7).
+ * Decides which topic names a consumer group remembers. Committed positions are deleted with their
+ * topic, so only the name shows that a topic was created after the group began to read it (G7). The
+ * group reads such a topic from its first record.
  */
 public final class KnownTopicDecisions {
     /** Maximum number of names for one group, which keeps its record small. */

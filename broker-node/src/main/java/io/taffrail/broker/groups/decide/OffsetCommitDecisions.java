@@ -20,7 +20,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Decisions about positions that clients store (G1, G8, G19). */
+/**
+ * Decides whether the positions that a client commits for a consumer group are stored (G1, G8,
+ * G19). A member must name the present grant of the partition, which fences a former owner. A
+ * client outside the group may commit only partitions without an owner.
+ */
 public final class OffsetCommitDecisions {
     private OffsetCommitDecisions() {}
 

@@ -15,7 +15,10 @@ import java.util.HashSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** Decisions that delete some positions of a group, in topics that no member reads (G13). */
+/**
+ * Decides about deleting some of a consumer group's committed positions. That is allowed only in
+ * topics that no member reads (G13).
+ */
 public final class OffsetDeleteDecisions {
     private OffsetDeleteDecisions() {}
 

@@ -27,9 +27,9 @@ import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
 /**
- * Decisions about the time from which positions expire (G13). A topic counts as unread once the
- * group has members of which none reads it. Without members that cannot be known, because a program
- * need not commit in a quiet topic.
+ * Decides when the committed positions of a consumer group expire (G13). A topic counts as unread
+ * once the group has members of which none reads it. Without members that cannot be known, because
+ * a program need not commit in a quiet topic.
  *
  * <p>Positions that are overdue stay while one of them lies inside its log, unless their topics set
  * a time. While memory is short, groups without such a position need not be overdue.

@@ -24,8 +24,9 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * Decisions about positions that an operator or the coordinator sets, also while members are
- * running (G1, G16).
+ * Decides about positions of a consumer group that an operator resets or the coordinator corrects
+ * (G1, G16). This also works while members are running: a moved partition gets a new grant, so that
+ * a commit under the old one cannot undo the change.
  */
 public final class OffsetResetDecisions {
     private OffsetResetDecisions() {}

@@ -20,8 +20,9 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 
 /**
- * Assignment of a group's partitions to its members. A free partition gets its new owner at once.
- * An owned one is revoked first (G3). Members that are away keep their partitions, but get no more.
+ * Rebalances a consumer group: it computes which member should own each partition, and moves the
+ * partitions there. A free partition gets its new owner at once. An owned one is revoked first
+ * (G3). Members that are disconnected keep their partitions, but get no more.
  */
 public final class PartitionAssignment {
     private final CoordinatorResultBuilder draft;

@@ -24,7 +24,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 
-/** Decisions about positions that wait for the transactions of staged writers (K8, K9). */
+/**
+ * Decides about the positions that Kafka transactions commit for a consumer group (K8, K9). They
+ * are stored as pending, and the transaction's marker then applies or drops them. As in Kafka, a
+ * later commit of the same partition wins over a pending one.
+ */
 public final class PendingOffsetDecisions {
     /** Estimate of the encoded size of a position without its metadata. */
     private static final int ENCODED_BYTES = 100;

@@ -13,7 +13,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Decisions about partitions that members must release, or have lost (G3). */
+/**
+ * Takes partitions away from members of a consumer group that have not released them in time, and
+ * tells members which partitions they have lost (G3).
+ */
 public final class RevocationDecisions {
     private RevocationDecisions() {}
 

@@ -17,7 +17,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Decisions about the offsets at which a group starts (G7). */
+/**
+ * Decides where a consumer group starts in partitions for which it has no committed position (G7).
+ * It asks the leaders for these offsets, and stores them before any of the partitions gets an
+ * owner.
+ */
 public final class StartOffsetDecisions {
     private StartOffsetDecisions() {}
 

@@ -22,7 +22,10 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/** Lag of groups, as the leaders of their partitions know it. Thread-safe. */
+/**
+ * Computes the lag of consumer groups, by asking the leaders of their partitions what lies after
+ * each committed position. Thread-safe.
+ */
 public final class GroupLagCalculator {
     private final LeaderQueries leaders;
     private final Clock clock;

@@ -17,8 +17,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Predicate;
 
 /**
- * Lag for a list of one coordinator's groups. It asks the leaders about a few groups at a time, to
- * limit memory, and leaves the rest unknown when its time is over. Thread-safe.
+ * Adds the lag of each group to one coordinator's answer to ListGroups. It asks the leaders about a
+ * few groups at a time, to limit memory, and leaves the lag of the rest unknown when its time is
+ * over. Thread-safe.
  */
 public final class GroupListLag {
     private static final int POSITIONS_AT_ONCE = 500;

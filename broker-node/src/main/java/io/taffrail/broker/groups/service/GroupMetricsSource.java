@@ -14,7 +14,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Figures of the groups that this broker coordinates, for metrics. Thread-safe. */
+/**
+ * Collects the numbers that metrics show about the consumer groups that this broker coordinates,
+ * such as their lag, members and memory. A call returns the last snapshot and begins to collect the
+ * next, so the numbers cost nothing if no one reads them. Thread-safe.
+ */
 public final class GroupMetricsSource {
     /** Maximum number of partitions whose lag is listed. */
     public static final int LISTED = 100;

@@ -17,7 +17,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 
-/** Measure of how near retention is to the records that groups have not read. Thread-safe. */
+/**
+ * Measures how close retention is to deleting records that a consumer group has not read, as the
+ * part of {@code retention.ms} or {@code retention.bytes} that these records have used.
+ * Thread-safe.
+ */
 final class GroupRetentionRisk {
     /** Maximum number of positions for whose next record a leader reads its disk. */
     private static final int DATED = 1_000;

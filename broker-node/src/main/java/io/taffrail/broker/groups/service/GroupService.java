@@ -60,8 +60,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * GroupService with everything behind it: the coordinators on this broker and the way to those on
- * others.
+ * Assembles the gRPC service GroupService and everything behind it: the coordinators on this
+ * broker, and the routing to those on other brokers.
  */
 public final class GroupService {
     private final GroupCoordinators coordinators;

@@ -10,7 +10,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Part of the {@link ConfigTable} about backups, with its conflicts. */
+/**
+ * Defines the keys of the {@link ConfigTable} that configure backups, and finds values that
+ * contradict each other.
+ */
 final class BackupConfigKeys {
     private static final ConfigKey<Optional<Duration>> INTERVAL =
             new ConfigKey<>(

@@ -16,8 +16,9 @@ import io.taffrail.model.config.TopicSetting;
 import java.util.List;
 
 /**
- * Checks for values that are valid alone but contradict each other. A check is skipped if one of
- * its values is invalid, because that error is reported already.
+ * Finds values in a node's configuration that are valid alone but contradict each other, such as
+ * two listeners on one port. A check is skipped if one of its values is invalid, because that error
+ * is reported already.
  */
 final class ConfigConflicts {
     private static final ConfigKey<String> MIN_INSYNC_REPLICAS =

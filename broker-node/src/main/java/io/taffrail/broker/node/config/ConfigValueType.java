@@ -20,7 +20,7 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Type of a key's values.
+ * Parses the values of a configuration key, and describes to operators which values are allowed.
  *
  * @param allowed description of the allowed values, with the unit, for operators
  */

@@ -8,7 +8,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Checks for loopback and wildcard addresses. They use only the text of a host and look up no name.
+ * Tells whether a configured host is a loopback or a wildcard address. The checks use only the text
+ * of the host, and look up no name.
  */
 final class HostAddressChecks {
     private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])";

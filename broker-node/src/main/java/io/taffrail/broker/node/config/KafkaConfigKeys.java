@@ -10,7 +10,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Part of the {@link ConfigTable} about Kafka's protocol, with its conflicts. */
+/**
+ * Defines the keys of the {@link ConfigTable} that configure the listeners for Kafka's clients, and
+ * finds values that contradict each other.
+ */
 final class KafkaConfigKeys {
     private static final ConfigKey<Optional<HostPort>> LISTEN =
             new ConfigKey<>(

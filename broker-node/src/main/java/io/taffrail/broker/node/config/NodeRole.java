@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.node.config;
 
-/** Role of a node in its cluster. */
+/** Names what a node does in its cluster. A node may have both roles. */
 public enum NodeRole {
     /** Holds replicas and serves clients. */
     BROKER,

@@ -2,7 +2,8 @@
 package io.taffrail.broker.node.config;
 
 /**
- * Value that a source gives to a key. The key may not exist.
+ * Holds the text that a configuration source gives for a key, before anything is checked. The key
+ * may not exist.
  *
  * @param where the source, with the line in a file, for error messages
  */

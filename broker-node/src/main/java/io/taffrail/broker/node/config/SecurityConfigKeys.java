@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Collectors;
 
-/** Part of the {@link ConfigTable} about security, with its conflicts. */
+/**
+ * Defines the keys of the {@link ConfigTable} that configure security, such as TLS and tokens, and
+ * finds values that contradict each other.
+ */
 final class SecurityConfigKeys {
     private static final ConfigValueType<Optional<Path>> FILE =
             ConfigValueType.orEmpty(ConfigValueType.directory());

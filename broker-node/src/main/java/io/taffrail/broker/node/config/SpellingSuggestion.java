@@ -6,7 +6,10 @@ import java.util.Comparator;
 import java.util.Locale;
 import java.util.Optional;
 
-/** Suggestions for misspelt configuration keys. */
+/**
+ * Finds the known name that is most similar to a misspelt one, such as a configuration key, so that
+ * an error message can suggest it.
+ */
 final class SpellingSuggestion {
     private SpellingSuggestion() {}
 

@@ -11,7 +11,10 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
 
-/** Part of the {@link ConfigTable} about tiered storage, with its conflicts. */
+/**
+ * Defines the keys of the {@link ConfigTable} that configure tiered storage and its object store,
+ * and finds values that contradict each other.
+ */
 final class TierConfigKeys {
     static final ConfigKey<Optional<String>> STORE =
             new ConfigKey<>(

@@ -7,8 +7,9 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * Knowledge of which offsets after a cursor have records, and when the first of these is due (Q15).
- * Markers and aborted records take offsets, but are no jobs. Immutable.
+ * Knows which offsets after a queue's cursor have records, and when the first of these is due
+ * (Q15). The distance between two offsets would overstate the backlog, because transaction markers
+ * and aborted records take offsets but are no tasks. Immutable.
  *
  * <pre>
  *   offsets   3 4 5 6 7 8 9      start 3, base 5, end 9, gaps {1, 2}

@@ -2,7 +2,8 @@
 package io.taffrail.broker.queues.decide;
 
 /**
- * Reason for a cursor to pass offsets (Q21), or to delay a record (Q11).
+ * Tells a queue's cursor to pass some offsets without opening tasks for them (Q21), or to delay a
+ * record (Q11).
  *
  * @param leaderEpoch epoch of the record, or the highest one of a run
  * @param runLength number of finished offsets of a redrive that was ended or of a replay, or 0 for

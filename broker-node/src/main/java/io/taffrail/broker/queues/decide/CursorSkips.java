@@ -14,9 +14,10 @@ import java.util.TreeSet;
 import java.util.function.Function;
 
 /**
- * Records ahead of a lane's cursor that it must pass: an operator has ended them or made tasks of
- * them, a redrive had finished them before it was ended (Q21), or they were cancelled before a
- * replay (Q27). A skip with a due time only delays its record (Q11), so {@link #has} ignores it.
+ * Holds the offsets ahead of the cursor of one queue partition that it must pass without opening
+ * tasks. An operator has ended these records or made tasks of them, a redrive had finished them
+ * before it was ended (Q21), or they were cancelled before a replay (Q27). A skip with a due time
+ * only delays its record (Q11), so {@link #has} ignores it.
  */
 final class CursorSkips {
     /** Estimate of the heap of one. */

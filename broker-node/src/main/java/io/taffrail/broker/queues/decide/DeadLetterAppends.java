@@ -6,7 +6,10 @@ import io.taffrail.model.LogFailure;
 import java.util.List;
 import java.util.Optional;
 
-/** Dead letters of a queue on their way to its dead topic (Q10). */
+/**
+ * Tracks the dead letters of a queue while they are appended to its dead-letter topic (Q10). A task
+ * ends only when its dead letter is committed, and a refused append is tried again later.
+ */
 final class DeadLetterAppends {
     /** Size of the dead letters that are appended at a time. */
     private static final long BURIED_BYTES = 1 << 20;

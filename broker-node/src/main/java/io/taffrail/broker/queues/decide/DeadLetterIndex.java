@@ -16,8 +16,9 @@ import java.util.TreeSet;
 import java.util.stream.LongStream;
 
 /**
- * Offsets of the dead letters of jobs, so that a call finds one beyond the reach of a search (Q26).
- * A link is the letter's offset times the size of a page, plus the job's position in its page.
+ * Maps the offset of a failed task to the offset of its dead letter, so that an operator's call
+ * finds one beyond the reach of a search (Q26). The links are kept in pages. A link is the dead
+ * letter's offset times the size of a page, plus the task's position in its page.
  */
 final class DeadLetterIndex {
     static final int PAGE_OFFSETS = 256;

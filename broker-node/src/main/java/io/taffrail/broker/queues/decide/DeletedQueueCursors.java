@@ -23,10 +23,10 @@ import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 
 /**
- * Cursors of deleted queues, at which new queues with their names continue (Q11). Each stands at
- * the first unfinished job or dead letter, and has skips for the later ones that have ended. So a
- * successor reads the unfinished records again, under its own settings, and the skips also say
- * which of them wait for a retry.
+ * Keeps the cursors of deleted queues, so that a new queue with the same name continues there
+ * (Q11). Each stands at the first unfinished task or dead letter, and has skips for the later ones
+ * that have ended. So a successor reads the unfinished records again, under its own settings, and
+ * the skips also say which of them wait for a retry.
  */
 final class DeletedQueueCursors {
     /** Number of runs of ended jobs that a queue may leave. */

@@ -5,7 +5,11 @@ import io.taffrail.broker.queues.decide.StoredTask.State;
 import java.util.Optional;
 import java.util.Set;
 
-/** Open task. Only {@link TaskTable} and its {@link TaskLists} change it. */
+/**
+ * Holds the state of a record that a queue has taken and not finished, such as its attempts, its
+ * due time and the worker that holds it. Only {@link TaskTable} and its {@link TaskLists} change
+ * it.
+ */
 final class OpenTask {
     /**
      * Estimate of its heap: 120 bytes, its grants, and entries in the indexes by offset, key and

@@ -8,8 +8,9 @@ import java.util.Optional;
 import java.util.function.BiConsumer;
 
 /**
- * Places of a partition's open tasks in the log. Free places and page numbers are used again, so
- * finished tasks leave no growing number of tombstones.
+ * Groups the open tasks of one queue partition into pages, each of which is one record in the
+ * coordinator's log, and tracks which pages have changed. Free places and page numbers are used
+ * again, so finished tasks leave no growing number of tombstones.
  */
 final class OpenTaskPages {
     static final int TASKS = 32;

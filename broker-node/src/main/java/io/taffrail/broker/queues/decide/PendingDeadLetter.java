@@ -2,7 +2,8 @@
 package io.taffrail.broker.queues.decide;
 
 /**
- * Record that must be appended to the dead topic (Q10).
+ * Holds the record of a failed task that must still be appended to its queue's dead-letter topic
+ * (Q10).
  *
  * @param error reason of the last failure
  */

@@ -19,7 +19,10 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/** Queues of one partition of the groups' topic, in one leader epoch. */
+/**
+ * Holds all work queues of one partition of {@code __groups}, in one leader epoch. It creates,
+ * restores and deletes them, and collects the records that store their changes.
+ */
 public final class QueueCoordinatorState {
     private final TaskGrantSequence grants;
     private final QueueMemory memory;

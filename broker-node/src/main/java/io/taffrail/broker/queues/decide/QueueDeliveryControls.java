@@ -2,8 +2,9 @@
 package io.taffrail.broker.queues.decide;
 
 /**
- * Restraints that an operator has put on a queue's deliveries (Q23). They are no settings, so that
- * a program which puts its queue does not resume it.
+ * Holds the pause and the rate limit that an operator has put on a queue's deliveries (Q23). They
+ * are not part of its settings, so that a program which calls PutQueue does not resume the queue by
+ * accident.
  *
  * @param ratePerSecond limit for the tasks in a second, or 0
  */

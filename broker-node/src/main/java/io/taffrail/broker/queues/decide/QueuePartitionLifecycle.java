@@ -20,7 +20,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/** Life of a queue's lanes: how each begins, is reset, and ends with its partition. */
+/**
+ * Creates, restores, resets and removes the {@link QueuePartitionState} of each partition that a
+ * work queue reads. A new partition is read from its start once there is memory for it. A partition
+ * is removed only after the controllers have confirmed its deletion.
+ */
 final class QueuePartitionLifecycle {
     private final TaskTable table;
     private final TaskIntake feeding;

@@ -19,8 +19,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Partition of a queue's topic or of its dead topic: the cursor, and the unfinished jobs below it.
- * A task at or above the cursor has a skip (Q21).
+ * Holds a work queue's state in one partition of its topic or of its dead-letter topic. That is the
+ * cursor, which is the position of the next record to take, and the unfinished tasks below it. An
+ * open task at or above the cursor has a {@link CursorSkip}, so that its record is not taken twice
+ * (Q21).
  */
 final class QueuePartitionState {
     /** Estimate of its heap, with that of its first page, which is reserved (Q8). */

@@ -7,7 +7,8 @@ import io.taffrail.model.LogPosition;
 import java.util.List;
 
 /**
- * Request for committed records of a partition, from its leader. Each must get a {@link Result}.
+ * Represents a work queue's request for committed records of a partition, which its leader answers.
+ * Each must get a {@link Result}.
  *
  * @param number number that tells it from an earlier read with the same fields
  * @param ofCursor whether it reads new records. Then it may wait for them

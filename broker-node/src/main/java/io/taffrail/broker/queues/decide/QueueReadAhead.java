@@ -8,7 +8,10 @@ import java.util.Deque;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Reads of one lane, and the records that were read ahead of its cursor. */
+/**
+ * Buffers the records that a queue has read ahead of its cursor in one partition, and tracks that
+ * partition's reads in progress.
+ */
 final class QueueReadAhead {
     /** Size of the records in memory from which the next read waits. */
     private static final long AHEAD_BYTES = 1 << 20;

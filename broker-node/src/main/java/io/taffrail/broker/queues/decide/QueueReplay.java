@@ -11,10 +11,11 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Repetition of the jobs from a position on (Q27). Unlike a reset, it keeps the generation and
- * never moves the cursor forward, so the unfinished jobs before the position stay. Cancelled and
- * dead jobs become skips. The cursor cannot simply ask the {@link TaskOutcomeHistory}, which know
- * no epochs and would let it pass a new record at the offset of a cancelled one.
+ * Makes a queue run the tasks of one partition again, from a position on (Q27). Unlike a reset, it
+ * keeps the generation and never moves the cursor forward, so the unfinished tasks before the
+ * position stay. Cancelled and dead tasks become skips, so they do not run again. The cursor cannot
+ * simply ask the {@link TaskOutcomeHistory}, which knows no leader epochs and would let it pass a
+ * new record at the offset of a cancelled one.
  */
 public final class QueueReplay {
     private final TaskTable table;

@@ -7,7 +7,8 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * State of a queue, for operators.
+ * Holds the state of a work queue as operators see it: its progress in each partition, its workers,
+ * and its number of tasks in each state.
  *
  * @param waiting jobs that wait for a worker, or for their key
  * @param delayed jobs that wait for their time

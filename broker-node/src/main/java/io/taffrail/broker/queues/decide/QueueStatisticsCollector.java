@@ -9,7 +9,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Count of a queue's jobs by state, and search for what holds the queue up. Changes nothing. */
+/**
+ * Counts a queue's tasks by state, and finds what holds the queue up, for its {@link
+ * QueueStatistics}. It changes nothing.
+ */
 record QueueStatisticsCollector(TaskTable table, WorkerRegistry workers, TaskIntake feeding) {
     private static final int DESCRIBED_WORKERS = 100;
 

@@ -13,7 +13,10 @@ import java.util.OptionalInt;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Queue as a recovery point has it, with its jobs in a topic that is restored (B22). */
+/**
+ * Holds a work queue as a recovery point has it, for the undelete of one of its topics (B22). It
+ * returns the records that store the queue's state under the topic's new id.
+ */
 public final class RestoredQueue {
     private final String name;
     private final QueueTable.Stored stored;

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.queues.decide;
 
-/** Scheduled job. Marks are ordered as they become due. */
+/**
+ * Stands for a record of a queue that waits for its due time, by only that time and its offset. The
+ * code calls it a mark. They are ordered as they become due.
+ */
 public record ScheduledTask(long dueMs, long offset) implements Comparable<ScheduledTask> {
     @Override
     public int compareTo(ScheduledTask other) {

@@ -7,7 +7,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Scheduled jobs with neighbouring offsets, which are stored as one record (Q18). Immutable.
+ * Packs the due times and offsets of scheduled tasks with neighbouring offsets, which are stored as
+ * one record in the coordinator's log (Q18). Immutable.
  *
  * @param leaderEpoch epoch of all their records
  * @param packed ascending numbers, each with a due time in 43 bits, and then the distance from

@@ -11,7 +11,10 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.stream.Stream;
 
-/** Single jobs of a queue: their states, and decisions about an operator's changes (Q21, Q22). */
+/**
+ * Finds the state of single tasks (jobs) of a queue, and decides about an operator's actions on
+ * them: cancel, retry, redrive and discard (Q21, Q22).
+ */
 public final class TaskAdminDecisions {
     private static final Comparator<QueuePartitionState> TOPIC_FIRST =
             Comparator.comparing(QueuePartitionState::isOfDeadTopic)

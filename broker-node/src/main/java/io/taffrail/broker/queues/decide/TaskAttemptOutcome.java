@@ -3,7 +3,7 @@ package io.taffrail.broker.queues.decide;
 
 import java.util.OptionalLong;
 
-/** Result of an attempt, as its worker reports it. */
+/** Represents the result of one attempt at a task, as its worker reports it. */
 public sealed interface TaskAttemptOutcome {
     record Done() implements TaskAttemptOutcome {}
 

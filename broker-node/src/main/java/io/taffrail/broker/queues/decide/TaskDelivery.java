@@ -4,7 +4,8 @@ package io.taffrail.broker.queues.decide;
 import java.util.List;
 
 /**
- * Answer to a {@link WorkerPoll}. It may be empty.
+ * Represents the coordinator's answer to a worker's {@link WorkerPoll}: the tasks that the worker
+ * gets, and those that it has lost. It may be empty.
  *
  * @param tasks tasks in the order of their grants
  * @param lost tasks that were taken from the worker. Each takes room until it is settled (Q3)

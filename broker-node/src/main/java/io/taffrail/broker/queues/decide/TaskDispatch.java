@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.PriorityQueue;
 import java.util.Queue;
 
-/** Decisions on which worker gets which task (Q2, Q4, Q6, Q14, Q17). */
+/**
+ * Decides which worker of a queue gets which task, and when a waiting poll is answered (Q2, Q4, Q6,
+ * Q14, Q17). Each task goes to the polling worker that has the fewest tasks and accepts its size.
+ */
 final class TaskDispatch {
     /** Longest time for which a worker whose process has frozen keeps its lease. */
     private static final long FROZEN_MS = 30_000;

@@ -2,7 +2,9 @@
 package io.taffrail.broker.queues.decide;
 
 /**
- * Number of one delivery of a task, or of one start of a partition. None is given twice (Q5).
+ * Represents the fencing token of one delivery of a task, or of one start of a queue in a
+ * partition. None is given twice, so a late answer of a worker cannot be taken for that of a newer
+ * attempt (Q5).
  *
  * @param epoch leader epoch of the coordinator
  */

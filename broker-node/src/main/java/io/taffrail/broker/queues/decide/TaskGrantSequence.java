@@ -5,7 +5,10 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.Optional;
 
-/** Source of the grants of one coordinator, in ascending order. */
+/**
+ * Issues the fencing tokens ({@link TaskGrant}) of one queue coordinator in ascending order, and
+ * knows up to which of them the log is committed.
+ */
 final class TaskGrantSequence {
     private TaskGrant last;
     private Optional<TaskGrant> committed = Optional.empty();

@@ -16,7 +16,11 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 
-/** Decisions on which records are read, and which of them become tasks (Q1, Q8, Q12). */
+/**
+ * Decides which records a queue reads from its partitions, and which of them become open tasks (Q1,
+ * Q8, Q12). The partitions take turns, so that none starves. It also handles reads which show that
+ * records were deleted or replaced.
+ */
 final class TaskIntake {
     static final long PAUSE_MS = 250;
 

@@ -10,9 +10,9 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Lists of a queue's tasks by the thing that they wait for: their time, their lost attempts, a
- * worker, or the dead topic. Those that wait for their record are listed in their lane. Owned by
- * the {@link TaskTable}.
+ * Sorts a queue's open tasks into lists by what they wait for: their due time, the end of their
+ * lost attempts, a worker, or the append to the dead-letter topic. Those that wait for their record
+ * to be read are listed in their {@link QueuePartitionState}. Owned by the {@link TaskTable}.
  */
 final class TaskLists {
     private final NavigableSet<OpenTask> sleeping =

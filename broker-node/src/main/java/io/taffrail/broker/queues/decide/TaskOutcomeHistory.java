@@ -18,8 +18,9 @@ import java.util.function.LongPredicate;
 import java.util.stream.LongStream;
 
 /**
- * History of how a queue's jobs have ended, in two bits for each offset (Q25). Done is 0, and pages
- * without another ending do not exist, so a job that succeeds costs neither memory nor a write.
+ * Remembers how the tasks of a queue have ended, in two bits for each offset (Q25). Done is 0, and
+ * pages without another ending do not exist, so a task that succeeds costs neither memory nor a
+ * write.
  *
  * <pre>
  *   offset   4 5 6 7 8     The history starts at 6, so 4 and 5 are unknown.

@@ -14,8 +14,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Work queue at its coordinator, which passes each event to the part that decides about it. After
- * events, its owner calls {@link #deal}, {@link #takeReads} and {@link #takeDeadLetters}.
+ * Represents one work queue at its coordinator. It passes each event to the part that decides about
+ * it. After events, its owner calls {@link #deal} to assign tasks to workers, and then {@link
+ * #takeReads} and {@link #takeDeadLetters}.
  */
 public final class TaskQueue {
     private final String name;

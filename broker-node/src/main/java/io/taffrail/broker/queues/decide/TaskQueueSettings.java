@@ -8,7 +8,8 @@ import java.util.OptionalLong;
 import java.util.stream.Collectors;
 
 /**
- * Settings of a queue. The two topics and {@code ordered} never change.
+ * Holds the settings of a work queue, as its coordinator applies them. The two topics and {@code
+ * ordered} never change.
  *
  * @param ordered whether the records of a key wait for each other (Q7)
  * @param maxAttempts attempts after which a task becomes a dead letter; empty means no limit

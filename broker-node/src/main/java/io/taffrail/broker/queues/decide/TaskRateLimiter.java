@@ -2,8 +2,9 @@
 package io.taffrail.broker.queues.decide;
 
 /**
- * Bucket with a token for each task that may be dealt (Q23). It holds those of one second, and at
- * least one. It begins empty, so that a failover causes no burst.
+ * Applies a queue's pause and rate limit, as a token bucket with one token for each task that may
+ * be delivered (Q23). It holds the tokens of one second, and at least one. It begins empty, so that
+ * a failover causes no burst.
  */
 final class TaskRateLimiter {
     private QueueDeliveryControls controls = QueueDeliveryControls.NONE;

@@ -9,9 +9,9 @@ import java.util.OptionalInt;
 import java.util.stream.Stream;
 
 /**
- * Reads in progress for the open tasks of one lane, and the choice of the next. Scattered tasks are
- * read side by side. One after the other, each would also get a write and a delivery of its own, so
- * a busy broker could never catch up.
+ * Tracks the reads that load the records of one queue partition's open tasks, and chooses the next
+ * read. Scattered tasks are read side by side. One after the other, each would also get a write and
+ * a delivery of its own, so a busy broker could never catch up.
  */
 final class TaskReads {
     /** Most reads of a lane at a time. */

@@ -5,7 +5,8 @@ import io.taffrail.model.LogPosition;
 import java.util.OptionalInt;
 
 /**
- * Promise that the record at a cursor, which does not exist yet, belongs to a worker (Q17).
+ * Promises a worker the record at a queue's cursor, which does not exist yet. So the record can be
+ * delivered as soon as it arrives, without waiting for a replicated write (Q17).
  *
  * @param after last grant of that worker when the reservation was made
  * @param grant grant with which the record is delivered

@@ -15,8 +15,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Reservations that this coordinator makes (Q17). They take the commit of a delivery out of the
- * time for which its task waits:
+ * Reserves the next record of an idle partition for a worker, and cancels the reservations that can
+ * no longer be used (Q17). A delivery must normally be committed before it is sent. A reservation
+ * takes that commit out of the time for which the task waits:
  *
  * <pre>
  *   write 1:  offset 7 is held by A with grant 20. Offset 8 is reserved for B with grant 21

@@ -19,8 +19,9 @@ import java.util.stream.LongStream;
 import java.util.stream.Stream;
 
 /**
- * Jobs below a lane's cursor that wait for their time without being tasks, at 8 bytes each (Q18,
- * Q19). They leave in the order of their times, so the log needs only the last one that has left:
+ * Holds the records below the cursor of one queue partition that wait for their due time. They are
+ * not open tasks yet, and take only 8 bytes each (Q18, Q19). They leave in the order of their
+ * times, so the log needs only the last one that has left:
  *
  * <pre>
  * range 0   10:00 offset 2   10:30 offset 0   11:00 offset 1

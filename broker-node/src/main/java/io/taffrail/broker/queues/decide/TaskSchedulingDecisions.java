@@ -2,8 +2,9 @@
 package io.taffrail.broker.queues.decide;
 
 /**
- * Decisions on which records a cursor passes without a task, and when scheduled jobs get theirs
- * (Q18, Q19, Q21).
+ * Decides which records a queue's cursor passes without opening a task, because they are skipped or
+ * not due yet. It also opens the tasks of scheduled records when their time has come (Q18, Q19,
+ * Q21).
  */
 final class TaskSchedulingDecisions {
     private final TaskTable table;

@@ -7,7 +7,11 @@ import io.taffrail.model.LogFailure;
 import java.util.List;
 import java.util.Optional;
 
-/** Decisions about the ends of attempts: answers of workers, and their silence (Q3, Q5). */
+/**
+ * Decides how an attempt at a task ends: with the outcome that its worker reports, with a timeout,
+ * or with the end of the worker's lease (Q3, Q5). A success also counts for an earlier attempt, so
+ * that a slow task can still end.
+ */
 final class TaskSettlementDecisions {
     /** Length to which the text of an error is shortened. */
     static final int MAX_ERROR_CHARS = 512;

@@ -4,7 +4,8 @@ package io.taffrail.broker.queues.decide;
 import io.taffrail.broker.coordinator.state.PartitionId;
 
 /**
- * Job as an operator sees it.
+ * Describes one task of a queue as an operator sees it, whether it is unread, in progress or
+ * finished. The code calls a task in any of these states a job, to tell it from an open task.
  *
  * @param dueMs time for which it waits, or 0
  * @param error reason for its last failure, if that is known

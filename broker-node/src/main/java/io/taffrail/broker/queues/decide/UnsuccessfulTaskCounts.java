@@ -2,8 +2,8 @@
 package io.taffrail.broker.queues.decide;
 
 /**
- * Counts of a queue's jobs that have ended without a success. The log stores them with the
- * settings.
+ * Counts the tasks of a queue that have ended without a success: dead, expired or cancelled. The
+ * coordinator's log stores these counts with the queue's settings.
  */
 final class UnsuccessfulTaskCounts {
     private final TaskOutcomeHistory endings;

@@ -4,7 +4,7 @@ package io.taffrail.broker.queues.decide;
 import java.util.Optional;
 
 /**
- * Worker that has received a task.
+ * Identifies a worker of a queue, such as the one that holds a task, by its id and its principal.
  *
  * @param workerId random number that the worker's first broker has chosen
  * @param principal proven name of the client, if it is known (G17)

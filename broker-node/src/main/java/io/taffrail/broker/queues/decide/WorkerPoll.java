@@ -2,8 +2,8 @@
 package io.taffrail.broker.queues.decide;
 
 /**
- * Request of a worker's broker for tasks. It renews the worker's lease, and waits for a {@link
- * TaskDelivery}.
+ * Represents the request with which a worker's broker asks the queue's coordinator for tasks. It
+ * renews the worker's lease, and waits for a {@link TaskDelivery}.
  *
  * @param stream random number of the worker's stream; 0 is not allowed
  * @param maxTasks number of tasks that the worker may hold; 0 while its stream is not writable

@@ -17,7 +17,10 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
 
-/** Workers of a queue, and their leases (Q3). They exist only in memory. */
+/**
+ * Tracks the workers of one queue with their leases and waiting polls (Q3). It also remembers the
+ * attempts that were taken from a worker and may still run. All of this exists only in memory.
+ */
 final class WorkerRegistry {
     /** Time for which a worker looks for a broker before it gives up its tasks. */
     static final long SEARCH_MS = 10_000;

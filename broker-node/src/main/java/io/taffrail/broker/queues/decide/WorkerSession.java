@@ -9,7 +9,10 @@ import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Worker of a queue. It lives as long as one of its streams has a lease (Q3). */
+/**
+ * Holds what a queue's coordinator knows about one worker: its streams, the tasks that it holds,
+ * and those that it has lost. It lives as long as one of the worker's streams has a lease (Q3).
+ */
 final class WorkerSession {
     /**
      * Stream of a worker. There are several while a broker has not noticed the end of an old one.

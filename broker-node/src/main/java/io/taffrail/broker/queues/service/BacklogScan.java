@@ -15,8 +15,10 @@ import java.util.Deque;
 import java.util.Optional;
 
 /**
- * Reads of one survey that count unread records (Q15). They run one at a time, and the next survey
- * continues where their limits stop them. Belongs to the coordinators' thread.
+ * Reads ahead of the cursors of a coordinator's queues, during one {@link QueueSurvey}, to count
+ * their unread records (Q15). Subtracting offsets would not do, because transaction markers and
+ * aborted records take offsets too. The reads run one at a time, and the next survey continues
+ * where their limits stop them. Belongs to the coordinators' thread.
  */
 final class BacklogScan {
     private static final int MAX_READS = 64;

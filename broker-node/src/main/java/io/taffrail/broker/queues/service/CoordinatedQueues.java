@@ -41,8 +41,9 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Queues of one coordinator. Events change their state at once. Each turn then deals out tasks,
- * begins reads, and passes all changes to {@link QueueWriteRounds}.
+ * Runs the work queues of one coordinator. Events change their state in memory at once. Each pass
+ * of the coordinator's loop then assigns tasks to workers, begins reads, and hands all changes to
+ * {@link QueueWriteRounds}.
  */
 final class CoordinatedQueues implements QueueCoordinator {
     private final CoordinatorLoop loop;

@@ -17,8 +17,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 
 /**
- * Ways of dead letters from queue to queue (Q16). A topic is the dead topic of at most one queue,
- * so there is one way back from it. Thread-safe.
+ * Checks that dead letters cannot travel from queue to queue in a circle, in which one record would
+ * fill the disk (Q16). A topic is the dead-letter topic of at most one queue, so there is only one
+ * path to follow back from it. Thread-safe.
  */
 final class DeadLetterCycleCheck {
     private static final Duration AT_MOST = Duration.ofSeconds(2);

@@ -11,8 +11,8 @@ import io.taffrail.api.v1.TaskState;
 import java.util.Optional;
 
 /**
- * Headers with which a dead letter names its job. Anyone may write to a dead topic, so they may be
- * missing or malformed.
+ * Defines and reads the headers in which a dead letter names its original record, its attempts and
+ * its error. Anyone may write to a dead-letter topic, so they may be missing or malformed.
  */
 final class DeadLetterHeaders {
     static final String TOPIC = "taffrail-origin-topic";

@@ -16,7 +16,10 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Search of a dead topic for the letters of some jobs (Q22). Its steps run one after the other. */
+/**
+ * Searches a queue's dead-letter topic for the dead letters of some tasks, by their origin headers
+ * (Q22). Its steps run one after the other.
+ */
 final class DeadLetterSearch {
     /** Copies of one job's letter that are told apart. A failover may store a second one. */
     private static final int MAX_COPIES = 10;

@@ -33,7 +33,8 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Writer of dead letters, with the headers that the client packages write too (Q10). Thread-safe.
+ * Appends the records of failed tasks to a queue's dead-letter topic, with the same headers that
+ * the client packages write (Q10). Thread-safe.
  */
 final class DeadLetterWriter {
     /** Header with the name of the queue. */

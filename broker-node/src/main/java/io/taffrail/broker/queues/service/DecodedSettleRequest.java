@@ -20,7 +20,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Request of Settle with its ids decoded. Immutable. */
+/**
+ * Holds a Settle request, in which a worker reports the outcomes of its tasks, with the ids
+ * decoded. It can apply these outcomes to the queue. Immutable.
+ */
 record DecodedSettleRequest(
         List<Item> items,
         Optional<TaskIds.Resume> stop,

@@ -26,8 +26,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * QueueService.PutQueue: checks the topics, creates the dead one, and looks up the start.
- * Thread-safe.
+ * Handles QueueService.PutQueue, which creates or alters a work queue. It checks the topics,
+ * creates the dead-letter topic, and looks up the start offsets for the coordinator. Thread-safe.
  */
 final class PutQueueMethod {
     private static final Duration AT_MOST = Duration.ofSeconds(10);

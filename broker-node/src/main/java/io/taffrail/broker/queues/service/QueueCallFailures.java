@@ -8,7 +8,10 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.RefusedException;
 import java.util.concurrent.CompletableFuture;
 
-/** Conversions between the failures of futures and {@link LogFailure}. */
+/**
+ * Converts between the failures of futures and {@link LogFailure} for the calls of work queues, and
+ * tells which failures are transient.
+ */
 final class QueueCallFailures {
     private QueueCallFailures() {}
 

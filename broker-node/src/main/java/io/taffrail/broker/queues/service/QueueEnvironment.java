@@ -9,7 +9,7 @@ import io.taffrail.model.config.TopicDefaults;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * What the coordinators of queues on one broker share.
+ * Holds the services that all coordinators of work queues on one broker share.
  *
  * @param memory belongs to the coordinators' thread, like {@code transit}
  * @param leaders finds the ends of the committed records

@@ -2,7 +2,8 @@
 package io.taffrail.broker.queues.service;
 
 /**
- * Records of queues that are in flight on this broker, and so in no queue's memory (Q8). Belongs to
+ * Limits the bytes of queue records that are in flight on this broker: those being read, and those
+ * in deliveries that wait for their commit. They count in no single queue's memory (Q8). Belongs to
  * the coordinators' thread.
  */
 final class QueueInFlightBudget {

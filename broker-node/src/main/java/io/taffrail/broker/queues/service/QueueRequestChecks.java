@@ -20,7 +20,7 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.regex.Pattern;
 
-/** Rules and defaults for the requests of QueueService. */
+/** Checks the fields of QueueService requests, and fills in the defaults of a queue's settings. */
 final class QueueRequestChecks {
     static final int MAX_TASKS = 1_000;
 

@@ -26,8 +26,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 
 /**
- * QueueService with everything behind it: the queues that this broker coordinates, and the way to
- * all others.
+ * Assembles the gRPC service QueueService and everything behind it: the work queues that this
+ * broker coordinates, and the routing to the coordinators of all others.
  */
 public final class QueueService {
     private final Environment environment;

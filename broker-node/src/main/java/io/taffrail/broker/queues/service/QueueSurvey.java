@@ -20,9 +20,10 @@ import java.util.function.Consumer;
 import java.util.stream.Stream;
 
 /**
- * Regular comparison of one coordinator's queues with their partitions. It finds the records that
- * retention has deleted (Q12), and the figures for descriptions, metrics and health. All callers
- * that wait share the next survey. Belongs to the coordinators' thread.
+ * Regularly compares the queues of one coordinator with the start and end offsets of their
+ * partitions. It finds the records that retention has deleted (Q12), and the numbers for
+ * descriptions, metrics and health. All callers that wait share the next survey. Belongs to the
+ * coordinators' thread.
  */
 final class QueueSurvey {
     private static final long INTERVAL_NANOS = Duration.ofSeconds(5).toNanos();

@@ -16,10 +16,10 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * Writes of one coordinator's queues. A round has all changes since the last one, and the answers
- * that wait for them (Q2). One is in progress at a time, so that rounds grow under load. The state
- * is ahead of the log, so records that the log refuses are kept and tried again. Belongs to the
- * coordinators' thread.
+ * Appends the changes of one coordinator's queues to its log, in rounds. A round has all changes
+ * since the last one, and the answers that wait for their commit (Q2). One is in progress at a
+ * time, so that rounds grow under load. The state in memory is ahead of the log, so records that
+ * the log refuses are kept and tried again. Belongs to the coordinators' thread.
  */
 final class QueueWriteRounds {
     /**

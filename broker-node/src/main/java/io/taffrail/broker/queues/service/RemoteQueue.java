@@ -32,8 +32,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * Queue as one call about its jobs sees it: the coordinator, and the records of its two topics.
- * Thread-safe.
+ * Gives one operator's call about single tasks access to their queue: it asks the queue's
+ * coordinator, and reads the records of its topic and its dead-letter topic. Thread-safe.
  */
 record RemoteQueue(
         String name,

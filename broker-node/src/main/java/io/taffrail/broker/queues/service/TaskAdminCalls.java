@@ -25,8 +25,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * ListTasks and ChangeTasks. The called broker reads the records that they need, so that no search
- * holds up a coordinator (Q22). Thread-safe.
+ * Handles ListTasks and ChangeTasks, with which operators inspect and change single tasks of a
+ * queue. The broker that the client calls reads the records that they need, so that no search holds
+ * up a coordinator (Q22). Thread-safe.
  */
 record TaskAdminCalls(QueueRouter router, QueueService.Environment environment) {
     private static final Duration CATCH_UP = Duration.ofSeconds(2);

@@ -14,8 +14,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One page of the search for the jobs with a key. The queue keeps no keys, so this reads its topic,
- * and then its dead letters, which outlast their records (Q22). Its steps run one after the other.
+ * Finds one page of the tasks of a queue that have a given key. The queue keeps no keys, so this
+ * reads its topic, and then its dead letters, which outlast their records (Q22). Its steps run one
+ * after the other.
  */
 final class TaskKeySearch {
     private static final int RECORDS_IN_A_READ = 2_000;

@@ -25,9 +25,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * One page of a queue's unfinished jobs, by partition and offset. Those below a cursor come from
- * the coordinator, and the others from the log. One order for both lets no job slip between two
- * pages while the cursor moves. Its steps run one after the other.
+ * Builds one page of the list of a queue's unfinished tasks, ordered by partition and offset. Those
+ * below the queue's cursor come from the coordinator, and the others from the log. One order for
+ * both lets no task slip between two pages while the cursor moves. Its steps run one after the
+ * other.
  */
 final class TaskListPager {
     /** Limit that keeps a page with long errors below the size of a message. */

@@ -23,8 +23,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
 /**
- * Search for the jobs that one call names. A job that has ended in the queue's topic may live on as
- * a dead letter (Q22). Its steps run one after the other.
+ * Finds the tasks that one call of an operator names, and their states. A task that has ended in
+ * the queue's topic may live on as a dead letter, so the dead-letter topic is searched too (Q22).
+ * Its steps run one after the other.
  */
 final class TaskSearch {
     private static final int SHOWN_KEY_BYTES = 200;

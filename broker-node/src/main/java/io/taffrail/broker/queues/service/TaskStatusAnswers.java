@@ -26,7 +26,10 @@ import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Answers of a coordinator about single jobs, on its thread. */
+/**
+ * Answers the requests that list or change single tasks (jobs) at a queue's coordinator, and
+ * converts their states to messages. Runs on the coordinators' thread.
+ */
 final class TaskStatusAnswers {
     /** States that a list can select. */
     static final Set<TaskState> UNFINISHED =

@@ -7,7 +7,10 @@ import io.taffrail.logstore.segment.TimestampType;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 
-/** Description of a partition on this broker, for the client of a slot. */
+/**
+ * Builds the {@code Opened} message for a client that reads a partition on this broker. The message
+ * names the leader, its epoch, the limits, and the position at which reading continues.
+ */
 final class FetchOpenedTranslator {
     private FetchOpenedTranslator() {}
 

@@ -12,8 +12,9 @@ import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Planner of a slot's next read. Decides whether there are records to read, whether they are in
- * memory, how many bytes to read, and whether to wait for more. Belongs to the stream's thread.
+ * Plans the next read for one partition (a slot) of a Fetch stream. It decides whether there are
+ * records to read, whether they are in memory, how many bytes to read, and whether to wait for
+ * more. Belongs to the stream's thread.
  */
 final class FetchReadPlanner {
     private static final int USUAL_BATCH_BYTES = 256 << 10;

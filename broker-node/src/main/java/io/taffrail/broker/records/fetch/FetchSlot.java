@@ -6,7 +6,10 @@ import io.taffrail.api.v1.Demand;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.model.RefusedException;
 
-/** Slot of a Fetch stream: one partition that a client reads. On the stream's thread. */
+/**
+ * Serves one partition that a client reads on a Fetch stream. One stream carries many partitions,
+ * each under a number that is called its slot. Used on the stream's thread.
+ */
 interface FetchSlot {
     /** Stream of the slot, or the slot that it reads for. */
     interface Owner {

@@ -7,9 +7,9 @@ import io.taffrail.api.v1.Demand;
 import io.taffrail.model.RefusedException;
 
 /**
- * Credit that a client has granted to a slot and the slot has not used. A unit counts only if the
- * first grant named it. A balance may fall below zero, by one batch. Later grants pay that off
- * first.
+ * Counts the flow-control credit, in bytes and records, that a client has granted for one partition
+ * of a Fetch stream and that is not used yet. A unit counts only if the first grant named it. A
+ * balance may fall below zero, by one batch, and later grants pay that off first.
  */
 final class FetchSlotCredit {
     private final long maxBytes;

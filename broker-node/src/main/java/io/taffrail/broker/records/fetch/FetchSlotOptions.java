@@ -16,7 +16,8 @@ import java.util.EnumSet;
 import java.util.Set;
 
 /**
- * Checked options of a slot, with defaults.
+ * Holds the options with which a client has opened one partition (a slot) of a Fetch stream. They
+ * are validated, and defaults are filled in.
  *
  * @param decoded true to send single records instead of batches
  * @param clientVerifies true if the client verifies the checksum of each batch

@@ -7,7 +7,8 @@ import io.taffrail.broker.transport.stream.StreamResponse;
 import java.util.function.Consumer;
 
 /**
- * Parts of a stream that its slots use.
+ * Holds the objects of one Fetch stream that all its slots share. A slot is one partition that the
+ * client reads on the stream.
  *
  * @param responses receives the responses of the slots, whose headers are {@code FetchResponse}s
  */

@@ -18,8 +18,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetch call of a client. Passes the client's requests to its slots. An error ends only its slot.
- * An error on slot 0 ends the stream.
+ * Serves one Fetch call of a client, and passes each request to its slot, which reads one
+ * partition. An error ends only its slot, except that an error on slot 0 ends the whole stream.
  */
 final class FetchStreamHandler implements StreamHandler<FetchRequest>, FetchSlots.Receiver {
     private static final Logger LOG = LoggerFactory.getLogger(FetchStreamHandler.class);

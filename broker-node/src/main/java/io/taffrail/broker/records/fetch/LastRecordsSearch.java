@@ -13,9 +13,10 @@ import java.util.Deque;
 import java.util.Optional;
 
 /**
- * Search for the start of a log's last records. Markers, aborted records and compaction leave
- * offsets without records, so it counts in growing windows from the end. Beyond its limits or
- * damage, it takes each offset for a record. For one search on one thread.
+ * Finds the offset from which a reader gets the last N records of a log. Subtracting N from the end
+ * would be wrong, because transaction markers, aborted records and compaction leave offsets without
+ * records. So it counts records in growing windows from the end; beyond its limits or damage, it
+ * takes each offset for a record. An instance is for one search on one thread.
  */
 final class LastRecordsSearch {
     static final int MAX_RECORDS = 10_000;

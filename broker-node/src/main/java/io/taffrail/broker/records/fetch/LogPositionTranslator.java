@@ -3,7 +3,10 @@ package io.taffrail.broker.records.fetch;
 
 import io.taffrail.api.v1.Position;
 
-/** Positions in a log, in the form that clients get. */
+/**
+ * Converts an offset in a log to the {@code Position} message that clients get, which also has the
+ * leader epoch of the record before it.
+ */
 final class LogPositionTranslator {
     private LogPositionTranslator() {}
 

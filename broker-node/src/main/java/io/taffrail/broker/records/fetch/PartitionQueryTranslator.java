@@ -7,7 +7,10 @@ import io.taffrail.model.TopicId;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Translator from the fields of requests to {@link PartitionQuery}. */
+/**
+ * Builds a {@link PartitionQuery} from the topic, partition, topic id and leader epoch in a
+ * client's request, and refuses invalid values.
+ */
 final class PartitionQueryTranslator {
     private PartitionQueryTranslator() {}
 

@@ -18,8 +18,9 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * Encodings of what a {@link ReadableLog} has read: as batches or as single records. Every entry on
- * its way to a reader passes one of them. Thread-safe.
+ * Encodes the entries that a {@link ReadableLog} has read for a response, either as batches or as
+ * single records. Every entry on its way to a reader passes one of these two encodings.
+ * Thread-safe.
  */
 final class ReadEncodings {
     private static final EntrySource HEAP = EntrySource.heap();

@@ -9,7 +9,10 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicPartition;
 import java.io.IOException;
 
-/** Errors of reads, with their messages. */
+/**
+ * Creates the errors, with their messages, that clients get when they read a partition or list its
+ * offsets.
+ */
 final class ReadErrors {
     /** Status of a slot that ended normally. */
     static final Status OK = Status.getDefaultInstance();

@@ -14,8 +14,8 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Builder of a response with single records. Decompresses batches, and leaves out the records
- * before the start offset and from the end offset on.
+ * Builds a Fetch response with single records instead of batches. It decompresses the batches, and
+ * leaves out the records before the start offset and from the end offset on.
  */
 final class RecordResponseBuilder {
     /** Maximum number of records and headers in a response. */

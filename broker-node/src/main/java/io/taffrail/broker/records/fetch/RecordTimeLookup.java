@@ -9,7 +9,7 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.util.Optional;
 
-/** Lookup of a record's time by its offset. */
+/** Finds the timestamp of the record at a given offset, inside the stored batch that holds it. */
 final class RecordTimeLookup {
     private RecordTimeLookup() {}
 

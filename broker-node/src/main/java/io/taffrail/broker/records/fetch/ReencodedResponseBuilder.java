@@ -13,8 +13,8 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Builder of a response for a client that cannot decompress the stored batches. Sends them
- * uncompressed. If that would be too large, it uses a codec that the client accepts. All fields
+ * Builds a Fetch response for a client that cannot decompress the stored batches. It sends them
+ * uncompressed or, if that would be too large, with a codec that the client accepts. All fields
  * stay the same except the checksums, which cover the stored bytes and are left out.
  */
 final class ReencodedResponseBuilder {

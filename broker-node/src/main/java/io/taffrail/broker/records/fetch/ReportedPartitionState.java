@@ -9,8 +9,9 @@ import io.taffrail.api.v1.ReadResponse;
 import java.util.Optional;
 
 /**
- * State of a partition that a reader has got so far. Corrects responses so that a move to another
- * replica does not show (P28). Pure, and for one thread.
+ * Remembers what a Fetch slot has told its client about the partition, such as the high watermark
+ * and the log start. Another replica may know less, so this class corrects later responses, and the
+ * client does not notice when the slot moves to that replica (P28). Pure, and for one thread.
  */
 final class ReportedPartitionState {
     private Opened opened; // null until the leader has accepted the start

@@ -11,9 +11,9 @@ import java.nio.ByteBuffer;
 import java.util.Set;
 
 /**
- * Entries that can be sent unchanged, from the first entry on. Each is verified before its header
- * decides anything, as far as its bytes are at hand. Aborted entries between them are left out
- * (T11).
+ * Describes how many of the entries that were read from a log can be sent to a client unchanged,
+ * from the first entry on. Each entry is verified before its header decides anything, as far as its
+ * bytes are at hand. Aborted entries between them are left out (T11).
  *
  * @param bytes size of these entries, without the aborted ones
  * @param abortedBytes size of the aborted ones

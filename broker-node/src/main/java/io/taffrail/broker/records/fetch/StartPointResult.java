@@ -9,7 +9,10 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
-/** Result of looking for a {@link StartPoint} in the current log. */
+/**
+ * Tells where a {@link StartPoint} lies in the current log: at an offset, not known yet, or
+ * refused. {@link #find} does the search.
+ */
 sealed interface StartPointResult {
     /** Offset where reading begins. */
     record At(long offset) implements StartPointResult {}

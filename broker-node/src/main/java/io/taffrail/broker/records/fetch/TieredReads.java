@@ -18,8 +18,9 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Records of a partition below its replica's local start, for one reader (S9). Thread-safe. No
- * method blocks: a look-up throws a {@link NotLoadedException}, and {@link #repeating} waits.
+ * Reads from tiered storage, for one reader, the records of a partition that lie below its
+ * replica's local start (S9). No method blocks: a look-up that needs a download throws a {@link
+ * NotLoadedException}, and {@link #repeating} waits and tries again. Thread-safe.
  */
 record TieredReads(ReplicaTier tier, boolean committedOnly) {
     /** Limit for the downloads of one look-up, because the cache may lose what it had loaded. */

@@ -8,10 +8,10 @@ import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 
 /**
- * Channel whose calls do not depend on any other call. gRPC ends a call together with the {@link
- * Context} in which it was created, and limits it to that context's deadline. Here this context
- * often belongs to another client, because any thread may do the work of a stream. Callers must set
- * a deadline or cancel the call themselves.
+ * Wraps a gRPC channel so that its calls do not depend on any other call. gRPC ends a call together
+ * with the {@link Context} in which it was created, and limits it to that context's deadline. Here
+ * this context often belongs to another client, because any thread may do the work of a stream.
+ * Callers must set a deadline or cancel the call themselves.
  */
 final class DetachedChannel extends Channel {
     private final Channel channel;

@@ -10,7 +10,8 @@ import java.io.InputStream;
 import java.util.List;
 
 /**
- * Fetch response from a leader. Only the header is decoded.
+ * Holds a Fetch response that this broker has received from a leader, and passes on to its client.
+ * Only the header is decoded; the records stay encoded.
  *
  * @param header response without {@code records} and {@code batches}
  * @param content encoded {@code records} and {@code batches}; on the heap, so it need not be

@@ -18,8 +18,9 @@ import io.taffrail.model.LogFailure;
 import java.util.concurrent.Executor;
 
 /**
- * Call that connects a member of a consumer group with its coordinator on another broker.
- * Thread-safe.
+ * Connects a member of a consumer group with its coordinator on another broker, through one {@code
+ * Attend} call. It passes the member's requests to the coordinator, and the coordinator's responses
+ * to a listener. Thread-safe.
  */
 public final class GroupCoordinatorLink {
     private final ClientCall<AttendRequest, AttendResponse> call;

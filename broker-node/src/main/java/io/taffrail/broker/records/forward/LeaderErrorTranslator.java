@@ -13,7 +13,11 @@ import java.util.EnumSet;
 import java.util.Optional;
 import java.util.Set;
 
-/** Translator of a leader's errors to what the client gets. */
+/**
+ * Converts the error of a leader, to which this broker has forwarded a request, to the error that
+ * the client gets. A leader that is stopping or cannot be reached becomes LEADER_UNKNOWN, because
+ * this broker can continue to serve the client.
+ */
 final class LeaderErrorTranslator {
     /**
      * Codes that the leader also uses without a reason. Other codes without a reason mean that the

@@ -18,8 +18,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 
 /**
- * Pool of open calls of one method, each of which carries one question at a time. So a question
- * needs no new call, and a slow one delays no other. Thread-safe.
+ * Sends requests to other brokers over a pool of streaming calls of one method, which stay open.
+ * Each call carries one request at a time. So a request does not pay for a new call, and a slow one
+ * delays no other, as it would on a single shared stream. Thread-safe.
  */
 final class PooledCalls<Q, R> {
     /** Limit for the idle calls to one broker. */

@@ -11,7 +11,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.OutputStream;
 
-/** Marshaller that sends and receives messages as encoded bytes. */
+/** Lets gRPC send and receive messages as encoded bytes, without parsing them. */
 final class RawBytesMarshaller implements MethodDescriptor.Marshaller<ByteString> {
     static final RawBytesMarshaller MARSHALLER = new RawBytesMarshaller();
 

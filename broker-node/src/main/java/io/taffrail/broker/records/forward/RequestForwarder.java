@@ -57,7 +57,11 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Consumer;
 
-/** Sender of requests to the brokers that lead the partitions. Thread-safe. */
+/**
+ * Forwards requests to the brokers that lead their partitions, so that a client can send any
+ * request to any broker. It sends single requests itself, and creates the links over which Produce
+ * and Fetch streams are forwarded. Thread-safe.
+ */
 public final class RequestForwarder {
     private final PeerChannels peers;
     private final LeadershipWatch leaderships;

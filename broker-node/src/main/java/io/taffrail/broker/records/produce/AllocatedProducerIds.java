@@ -12,8 +12,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Range of the producer ids that the controllers have allocated to any broker. An id above the
- * known range causes a question to the active controller, which callers share. Thread-safe.
+ * Finds out whether the controllers have allocated a producer id to any broker. It remembers the
+ * allocated range. For an id above that range it asks the active controller, and callers share that
+ * request. Thread-safe.
  */
 final class AllocatedProducerIds {
     /** Delay of a question. It limits their rate, because each is an entry in the Raft log. */

@@ -8,7 +8,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
-/** End of a call by its client, as the appends of that call see it. Thread-safe. */
+/**
+ * Tells the appends of a call that its client has cancelled it, so that they stop waiting. The
+ * request of a cancelled call counts in no limit, so nothing may keep holding it. Thread-safe.
+ */
 final class AppendCancellation {
     private static final LogFailure ABANDONED =
             LogFailure.of(LogError.NOT_COMMITTED_IN_TIME, "the call was cancelled");

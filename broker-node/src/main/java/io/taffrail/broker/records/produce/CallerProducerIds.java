@@ -13,7 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Producer ids that the client of one call may use (P23). A principal gets {@link
+ * Decides which producer ids the client of one call may use (P23). A principal gets {@link
  * PrincipalProducerIds}. It may also use any other id that was allocated, because it may have got
  * one before the cluster was secured or upgraded. A caller without a principal may use all ids.
  * Checks run one after the other.

@@ -12,7 +12,10 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 
-/** Search for a topic that may be newer than this broker's metadata. */
+/**
+ * Finds a topic that may be newer than this broker's metadata. If the topic is not known, it waits
+ * for newer metadata before it refuses the request.
+ */
 final class FreshTopicLookup {
     private FreshTopicLookup() {}
 

@@ -9,7 +9,7 @@ import io.taffrail.broker.transport.stream.ReceiveBuffers.Loan;
 import io.taffrail.model.LogFailure;
 import java.util.Optional;
 
-/** Received message, or the reason why it could not be parsed. */
+/** Holds a request that a writing client has sent, or the reason why it could not be parsed. */
 sealed interface InboundMessage<T> extends ParsedRequest {
     /**
      * Parsed message.

@@ -21,7 +21,10 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/** Appends of this broker itself, to any partition and with {@code ACKS_ALL}. Thread-safe. */
+/**
+ * Appends batches that this broker itself writes, to any partition and with {@code ACKS_ALL}. If
+ * another broker leads the partition, the batch is forwarded. Thread-safe.
+ */
 public final class InternalAppends {
     private static final Duration TIMEOUT = Duration.ofSeconds(10);
 

@@ -9,9 +9,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
 /**
- * Calls that append to logs of this broker. Before the broker hands over its leaderships, these
- * calls stop appending and answer what they have appended. Otherwise a client without a producer id
- * would send an unanswered request again, and its records would be stored twice. Thread-safe.
+ * Tracks the calls that append to logs of this broker. Before the broker hands over its
+ * leaderships, these calls stop appending and answer what they have appended. Otherwise a client
+ * without a producer id would send an unanswered request again, and its records would be stored
+ * twice. Thread-safe.
  */
 final class OpenWriteCalls {
     /** A call that appends. */

@@ -5,7 +5,7 @@ import io.taffrail.broker.replication.api.PartitionQuery;
 import java.util.List;
 
 /**
- * Records of an Append that go to one partition.
+ * Names the records of an Append request that go to one partition.
  *
  * @param records their indexes in the request, ascending
  */

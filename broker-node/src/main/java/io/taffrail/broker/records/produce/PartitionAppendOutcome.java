@@ -12,7 +12,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Outcome for the records of an Append that go to one partition. */
+/**
+ * Tells what happened to the records of an Append request that go to one partition: they were
+ * acknowledged, or they failed.
+ */
 sealed interface PartitionAppendOutcome {
     /**
      * Records with consecutive offsets.

@@ -4,7 +4,7 @@ package io.taffrail.broker.records.produce;
 import java.util.List;
 
 /**
- * Records of an Append that went to one partition, with their outcome.
+ * Pairs the records of an Append request that went to one partition with their outcome.
  *
  * @param records their indexes in the request, ascending
  */

@@ -8,7 +8,8 @@ import com.google.common.hash.Hashing;
 import io.taffrail.model.batch.WriterIds;
 
 /**
- * Producer ids that name their principal, so that every broker can check them without a table.
+ * Creates and checks producer ids that are bound to a principal. The id contains a hash of the
+ * principal, so every broker can check its owner without a table.
  *
  * <pre>
  * bit 62         set

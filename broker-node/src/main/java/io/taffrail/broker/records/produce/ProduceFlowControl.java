@@ -2,9 +2,10 @@
 package io.taffrail.broker.records.produce;
 
 /**
- * Bytes of a stream's requests that wait to be appended. The stream accepts no further request
- * while they exceed the limit. Requests in the log do not count, so a slot that waits for its acks
- * delays no other slot. On the stream's thread.
+ * Applies backpressure to a Produce stream: it counts the bytes of the requests that wait to be
+ * appended, and the stream accepts no further request while they exceed the limit. Requests that
+ * are already in the log do not count, so a partition that waits for its acks delays no other. Used
+ * on the stream's thread.
  */
 final class ProduceFlowControl {
     /** Limit while memory is scarce, so that a slow disk slows clients and does not evict them. */

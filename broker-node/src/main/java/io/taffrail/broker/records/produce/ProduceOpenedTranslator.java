@@ -8,7 +8,10 @@ import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 
-/** Translator from the state of a partition to the message that describes it to clients. */
+/**
+ * Builds the {@code Opened} message for a client that writes to a partition which this broker
+ * leads. The message names the leader, its epoch, and the limits for batches and requests.
+ */
 final class ProduceOpenedTranslator {
     private final int brokerId;
     private final ClusterView cluster;

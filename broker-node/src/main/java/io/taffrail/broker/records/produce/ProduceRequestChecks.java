@@ -6,7 +6,10 @@ import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.cluster.TopicEntry;
 
-/** Checks that several requests share. */
+/**
+ * Validates the fields that several kinds of write request have in common: the topic name and the
+ * acks.
+ */
 final class ProduceRequestChecks {
     private ProduceRequestChecks() {}
 

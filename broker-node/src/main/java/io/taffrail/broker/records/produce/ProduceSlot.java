@@ -6,7 +6,10 @@ import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 
-/** Slot of a Produce stream: one partition that a client writes to. On the stream's thread. */
+/**
+ * Serves one partition that a client writes to on a Produce stream. One stream carries many
+ * partitions, each under a number that is called its slot. Used on the stream's thread.
+ */
 interface ProduceSlot {
     /** Stream of the slot. */
     interface Owner {

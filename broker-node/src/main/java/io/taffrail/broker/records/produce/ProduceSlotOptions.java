@@ -14,7 +14,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Options with which a client opened a slot.
+ * Holds the validated options with which a client has opened one partition (a slot) of a Produce
+ * stream.
  *
  * @param open options as the client sent them
  * @param query partition of the slot

@@ -8,7 +8,10 @@ import io.taffrail.broker.transport.stream.ServerStream;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
-/** Parts of a Produce stream that its slots use. */
+/**
+ * Holds the objects of one Produce stream that all its slots share. A slot is one partition that
+ * the client writes to on the stream.
+ */
 record ProduceStreamContext(
         ProduceServices services,
         ProduceOpenedTranslator openedTranslator,

@@ -22,9 +22,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Produce call of a client. Passes each request to its slot. The stream ends with the error of slot
- * 0, when the client breaks a rule of the stream, at the end of its lifetime, or after the client's
- * half-close. In the last two cases it answers all accepted requests first.
+ * Serves one Produce call of a client, and passes each request to its slot, which writes to one
+ * partition. The stream ends with the error of slot 0, when the client breaks a rule of the stream,
+ * at the end of its lifetime, or after the client's half-close. In the last two cases it answers
+ * all accepted requests first.
  */
 final class ProduceStreamHandler
         implements StreamHandler<InboundMessage<ProduceRequest>>,

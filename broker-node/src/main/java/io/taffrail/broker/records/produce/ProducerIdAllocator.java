@@ -19,10 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongSupplier;
 
 /**
- * Source of producer ids that never returns the same id twice (P23). The active controller gives
- * blocks of ids to this broker alone. Only one request for a block runs at a time, and all callers
- * wait for it. Ids that are unused when the process ends are lost, but there are enough.
- * Thread-safe.
+ * Hands out producer ids, and never the same one twice (P23). The active controller gives blocks of
+ * ids to this broker alone. Only one request for a block runs at a time, and all callers wait for
+ * it. Ids that are unused when the process ends are lost, but there are enough. Thread-safe.
  */
 final class ProducerIdAllocator {
     /** Maximum number of calls that wait for the controller, including cancelled ones. */

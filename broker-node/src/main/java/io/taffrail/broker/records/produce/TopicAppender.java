@@ -32,7 +32,10 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Appends of one call to the partitions of one topic, here or at other brokers. */
+/**
+ * Appends the records of one call to the partitions of one topic, all at the same time. It writes
+ * to the partitions that this broker leads, and forwards the other records to their leaders.
+ */
 final class TopicAppender {
     private static final Logger LOG = LoggerFactory.getLogger(TopicAppender.class);
 

@@ -34,7 +34,8 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Ids and appends for TransactionService. Thread-safe. Methods that are not static must be called
+ * Gives TransactionService what it needs from the write path: it allocates and checks writer ids,
+ * and appends the records of a transaction. Thread-safe. Methods that are not static must be called
  * in the context of the client's call.
  */
 public final class TransactionWrites {

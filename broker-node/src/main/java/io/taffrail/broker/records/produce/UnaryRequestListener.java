@@ -7,8 +7,8 @@ import io.taffrail.api.StatusTranslator;
 import java.util.function.Consumer;
 
 /**
- * Listener that receives the request of a unary call. It handles the request only after the client
- * has half-closed, because then no second request can follow.
+ * Receives the request of a unary gRPC call, and passes it to a handler. It does so only after the
+ * client has half-closed, because then no second request can follow.
  */
 final class UnaryRequestListener<Q, R> extends ServerCall.Listener<InboundMessage<Q>> {
     private final UnaryAnswer<R> answer;

@@ -10,7 +10,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/** Append request that passed all checks that need no log. */
+/**
+ * Holds an Append request that has passed all checks that need no log, with its acks and its
+ * decoded cursor.
+ */
 record ValidatedAppend(AppendRequest request, Acks acks, Optional<AppendCursor> cursor) {
     /** Checks a request. */
     static ValidatedAppend of(AppendRequest request) throws RefusedException {

@@ -10,7 +10,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.io.IOException;
 
-/** Errors for the clients of a log that failed. */
+/** Converts an I/O failure of a log to the error that its clients get. */
 public final class FailedLogErrors {
     private FailedLogErrors() {}
 

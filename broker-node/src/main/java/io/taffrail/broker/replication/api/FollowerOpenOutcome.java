@@ -5,7 +5,10 @@ import io.taffrail.logstore.RestartPoint;
 import io.taffrail.model.LogFailure;
 import java.util.OptionalInt;
 
-/** Answer of a leader to an open request (P12). */
+/**
+ * Holds a leader's answer to a follower that opens replication (P12). The follower is accepted,
+ * must truncate its log, must begin again, or is refused.
+ */
 public sealed interface FollowerOpenOutcome {
     /** The logs agree up to the follower's end. The leader sends entries from there on. */
     record Accepted(ReplicaSubscription subscription) implements FollowerOpenOutcome {}

@@ -4,7 +4,8 @@ package io.taffrail.broker.replication.api;
 import java.util.OptionalLong;
 
 /**
- * Offsets that a follower takes over from its leader.
+ * Holds the offsets that a follower takes over from its leader, such as the high watermark and the
+ * log start. The replication code calls them marks.
  *
  * @param highWatermark empty while a new leader does not know it (KIP-207)
  * @param logStartOffset first readable offset, which only the leader moves (P16)

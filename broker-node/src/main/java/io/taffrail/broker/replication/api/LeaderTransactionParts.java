@@ -10,7 +10,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Shares of transactions in a partition that this broker leads. Thread-safe; never blocks. */
+/**
+ * Gives access to the transaction parts in a partition that this broker leads. A part is the
+ * records that one transaction has in one partition. Callers list the open parts, confirm their
+ * records, and append the markers that commit or abort them. Thread-safe; never blocks.
+ */
 public interface LeaderTransactionParts {
 
     /** Returns the transactions that have batches here and no marker, the oldest first. */

@@ -5,7 +5,10 @@ import io.taffrail.model.TopicPartition;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Lookup of partition leaders. Every request begins with it. Never blocks. */
+/**
+ * Finds the leader of a partition, on this broker or on another. Every request begins with this
+ * lookup. Never blocks.
+ */
 public interface PartitionLocator {
     /**
      * Finds the leader of a partition. If the broker's metadata is older than what the client knows

@@ -6,7 +6,10 @@ import io.taffrail.model.tier.PendingRestoreRange;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/** Part of backups and restores that the replicas of a broker need. */
+/**
+ * Holds what a broker's replicas need for backups and restores: the {@link CommitHold} that pauses
+ * their commits, and the source of the records of restored partitions.
+ */
 public record ReplicaBackups(CommitHold hold, Filler filler) {
     /** Source of the records of restored partitions (B13). */
     @FunctionalInterface

@@ -5,8 +5,8 @@ import io.taffrail.model.cluster.DirectoryId;
 import java.util.OptionalInt;
 
 /**
- * Open request: a follower asks its leader for a subscription, or continues to look for the offset
- * where the two logs diverge (P12).
+ * Holds the request with which a follower opens replication from its leader. With it the follower
+ * asks for a subscription, or continues to look for the offset where the two logs diverge (P12).
  *
  * @param brokerEpoch the follower's registration
  * @param subscription number that rises with every open request of that registration

@@ -14,8 +14,8 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * Followers of a partition in one leader epoch: which of them may subscribe, and the progress of
- * each. Owned by {@link LeaderState}, and used by its thread only.
+ * Tracks the followers of a partition for its leader, in one leader epoch: which of them may
+ * subscribe, and how far each has come. Owned by {@link LeaderState}, and used by its thread only.
  */
 final class FollowerTracker {
     /**

@@ -2,7 +2,7 @@
 package io.taffrail.broker.replication.decide;
 
 /**
- * What retention and compaction have removed from a leader's log.
+ * Holds the offsets up to which retention and compaction have removed records from a leader's log.
  *
  * @param tombstoneHorizon offset below which tombstones may be missing (P22)
  * @param compactedEndOffset exclusive end of what the leader itself has compacted

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.decide;
 
-/** Factory of the state machines of a broker's replicas. */
+/**
+ * Creates the state machines of a broker's replicas: a {@link LeaderState} for a leader, and a
+ * {@link FollowerState} for a follower.
+ */
 public interface ReplicaStateFactory {
     /** The rules of the protocol, without changes. */
     ReplicaStateFactory PROTOCOL =

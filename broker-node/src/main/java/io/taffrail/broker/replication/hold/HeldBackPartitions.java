@@ -30,9 +30,10 @@ import java.util.function.BooleanSupplier;
 import java.util.stream.Stream;
 
 /**
- * Partitions led by this broker that keep records beyond their retention (H3). One that a queue
- * holds back grows without a limit, so it refuses records while the disk of any of its replicas is
- * short, and leaves the rest to other topics. Thread-safe.
+ * Tracks the partitions led by this broker that keep records beyond their retention (H3). A
+ * partition that a work queue holds back grows without a limit. So it refuses records while the
+ * disk of any of its replicas is nearly full, and leaves the remaining space to other topics.
+ * Thread-safe.
  */
 public final class HeldBackPartitions {
     private static final Duration LOOK_EVERY = Duration.ofSeconds(1);

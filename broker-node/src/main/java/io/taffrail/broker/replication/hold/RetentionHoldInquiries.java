@@ -24,7 +24,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.stream.Collectors;
 
 /**
- * Questions of this broker's leaders about holds (H1). Those that come together share one {@link
+ * Asks the coordinators, for this broker's leaders, which old records and tombstones are still
+ * needed by work queues and consumer groups (H1). Questions that come together share one {@link
  * RetentionHoldPoll}, and a broker with nothing to delete asks nothing. Thread-safe.
  */
 public final class RetentionHoldInquiries implements RetentionHolds {

@@ -17,7 +17,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 
-/** Sender of one request about holds to all coordinators (H1). Thread-safe. */
+/**
+ * Sends one request to all coordinators, which asks for the offsets that their queues and groups
+ * still need (H1). The result is empty unless all answer, because any of them may have a queue on
+ * any topic. Thread-safe.
+ */
 public final class RetentionHoldPoll {
     private static final Duration AT_MOST = Duration.ofSeconds(5);
 

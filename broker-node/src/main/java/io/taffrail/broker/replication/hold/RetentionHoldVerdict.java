@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decision about how far age may delete in a partition, from the coordinators' answers (H1). Pure.
+ * Says up to which offset a partition may delete by age, given what the coordinators' queues and
+ * groups still need (H1). Pure.
  */
 public sealed interface RetentionHoldVerdict {
     /** Returns the offset from which age deletes nothing. */

@@ -9,8 +9,9 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Source of what unfinished work still needs, for the leaders of a broker (H1). Thread-safe. No
- * method blocks, and no future fails.
+ * Tells the leaders of a broker, before they delete by age, which records and tombstones are still
+ * needed by work queues and consumer groups (H1). Thread-safe. No method blocks, and no future
+ * fails.
  *
  * <p>An answer is for one deletion, which must follow at once. It says nothing about a queue that
  * is created later, so a caller must not keep it.

@@ -7,8 +7,10 @@ import io.taffrail.model.cluster.PossibleLoss;
 import io.taffrail.model.tier.BackupMetadata;
 
 /**
- * Shares of staged writers whose marker a new leader may lack (K11). The writer's next transaction
- * would decide them, so the leader aborts them.
+ * Identifies the open parts of Kafka transactions whose marker a new leader may lack, because its
+ * partition may have lost records (K11). A part is the records of one transaction in one partition.
+ * The writer's next transaction would commit or abort these records with its own, so the leader
+ * aborts them.
  *
  * @param lossEpoch leader epoch before which they began, or 0 if there are none
  * @param firstProducerId lowest number of their writers

@@ -10,7 +10,10 @@ import java.io.IOException;
 import java.util.Optional;
 import java.util.OptionalInt;
 
-/** Comparison of a follower's log with its leader's (P12, KIP-279). */
+/**
+ * Compares a follower's log with its leader's by their leader epochs (P12, KIP-279). It tells
+ * whether the follower can continue at its log end, must truncate, or must begin again.
+ */
 final class LogDivergenceCheck {
     private LogDivergenceCheck() {}
 

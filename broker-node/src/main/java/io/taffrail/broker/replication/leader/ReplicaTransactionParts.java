@@ -20,7 +20,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** Shares of transactions under one leadership of a replica. */
+/**
+ * Confirms, commits and aborts the transaction parts in a leader's log, during one leader epoch. A
+ * part is the records that one transaction has in this partition.
+ */
 final class ReplicaTransactionParts implements LeaderTransactionParts {
     private static final Duration ANY_TIME = Duration.ofDays(1);
 

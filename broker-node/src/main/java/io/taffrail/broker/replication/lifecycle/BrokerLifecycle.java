@@ -47,7 +47,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Session of this broker with the active controller. It registers this process, then sends
+ * Keeps this broker's session with the active controller: it registers this process, and then sends
  * heartbeats until the broker leaves (P1, P6). If the session breaks, the broker opens another one
  * with the controller that is active then, and serves clients meanwhile.
  *

@@ -31,9 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sender of ISR proposals from leaders to the active controller. A request carries the proposals of
- * many partitions. Only one request is in flight at a time, and later proposals wait for the next
- * one (P9). Thread-safe.
+ * Sends the ISR changes that this broker's leaders propose to the active controller. One request
+ * carries the proposals of many partitions. Only one request is in flight at a time, and later
+ * proposals wait for the next one (P9). Thread-safe.
  */
 public final class IsrProposalSender implements IsrProposals {
     private static final Logger LOG = LoggerFactory.getLogger(IsrProposalSender.class);

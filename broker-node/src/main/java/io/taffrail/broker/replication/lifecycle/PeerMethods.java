@@ -18,8 +18,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * PeerService: tries the way to a broker that asks for it ({@link PeerReachabilityCheck}).
- * Thread-safe.
+ * Implements PeerService: when another broker asks for it, this broker tries to connect back to
+ * that broker ({@link PeerReachabilityCheck}). Thread-safe.
  */
 public final class PeerMethods implements PeerServiceGrpc.AsyncService {
     /** Longer than an attempt to connect, so that its failure is the answer. */

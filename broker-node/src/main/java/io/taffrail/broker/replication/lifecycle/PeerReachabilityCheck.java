@@ -17,9 +17,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Check that all active brokers have reached this one since its start. A new pod has another
- * address under the old name, and DNS caches keep the old one for a while. If a rolling restart
- * went on meanwhile, this broker would get leaderships that no follower can reach. Thread-safe.
+ * Checks that all active brokers have been able to connect to this one since its start. A new pod
+ * has another address under the old name, and DNS caches keep the old one for a while. If a rolling
+ * restart went on meanwhile, this broker would get leaderships that no follower can reach.
+ * Thread-safe.
  */
 public final class PeerReachabilityCheck {
     private static final Duration TIMEOUT = PeerMethods.TIMEOUT.plusSeconds(1);

@@ -6,10 +6,10 @@ import java.util.NavigableSet;
 import java.util.TreeSet;
 
 /**
- * Order in which the slots of a throttled feed use its credit: the one that has sent the fewest
- * bytes is next. After one slot has sent an entry of 1 MB, another may send a thousand runs of 1
- * KB. A slot saves up nothing while it is idle, and holds up no other while it reads. Belongs to
- * the feed's thread.
+ * Divides the credit of a throttled replication stream fairly among its partitions (slots): the one
+ * that has sent the fewest bytes is next. After one slot has sent an entry of 1 MB, another may
+ * send a thousand runs of 1 KB. A slot saves up nothing while it is idle, and holds up no other
+ * while it reads. Belongs to the feed's thread.
  */
 final class CatchUpOrder {
     private final NavigableSet<Member> waiting =

@@ -9,9 +9,10 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Marks of a feed's slots, such as the high watermark, that the follower does not know yet. They
- * are sent together, when the slots have no entries to send or after a few runs of entries. An
- * empty message of marks tells the follower that the leader is alive. On the feed's thread.
+ * Sends a follower the offsets, such as high watermarks, that it does not know yet; the code calls
+ * them marks. The marks of many partitions are sent together, when there are no entries to send or
+ * after a few runs of entries. An empty message of marks tells the follower that the leader is
+ * alive. Used on the feed's thread.
  */
 final class FeedOffsetUpdates implements SlotSender.Slot {
     private static final int MAX_MARKS = 1000;

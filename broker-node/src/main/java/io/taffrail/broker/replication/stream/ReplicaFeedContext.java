@@ -8,7 +8,8 @@ import io.taffrail.broker.transport.stream.SlotSender;
 import io.taffrail.broker.transport.stream.StreamResponse;
 
 /**
- * Parts of a feed that its slots use.
+ * Holds the objects of one {@link ReplicaFeed}, the leader's side of a replication stream, that all
+ * its slots share. A slot is one partition on the stream.
  *
  * @param runHeader builder that each run clears and uses again
  */

@@ -6,8 +6,9 @@ import io.taffrail.broker.replication.api.ReplicationTarget;
 import io.taffrail.broker.transport.peer.PeerChannels;
 
 /**
- * Classes of traffic. Each has its own stream and connection to a leader, so that replicas that
- * catch up never delay in-sync replicas.
+ * Separates replication into traffic for in-sync replicas and traffic for replicas that catch up.
+ * Each class has its own stream and connection to a leader, so that replicas that catch up never
+ * delay in-sync replicas.
  */
 public enum ReplicationTrafficClass {
     IN_SYNC(TrafficClass.TRAFFIC_CLASS_IN_SYNC, PeerChannels.Use.IN_SYNC),

@@ -18,8 +18,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Manifests that the oldest recovery point names, which limit the deletions in tiers (B8).
- * Thread-safe. Blocks.
+ * Finds the tier manifests that the oldest recovery point of the backups names. A restore needs
+ * their objects, so they limit what may be deleted from tiered storage (B8). Thread-safe; methods
+ * block.
  */
 final class BackupPinnedManifests {
     private record Key(TierId tierId, int partition) {}

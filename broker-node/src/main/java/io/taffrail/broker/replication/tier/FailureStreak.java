@@ -6,7 +6,11 @@ import io.taffrail.model.Clock;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Series of failures of one kind of work, which ends with its next success. Thread-safe. */
+/**
+ * Tracks the consecutive failures of one kind of work, until its next success. It tells when the
+ * work may be tried again, and whether the failures have lasted long enough to report them to
+ * operators. Thread-safe.
+ */
 public final class FailureStreak {
     private static final Backoff BACKOFF =
             new Backoff(Duration.ofMillis(250), Duration.ofSeconds(8));

@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tier of one replica on this broker: its state in the metadata, and the committed manifest once a
- * reader or the leader has needed it. The metadata thread changes it. Any thread may read, and no
- * method blocks.
+ * Represents the tiered storage of one replica on this broker. It holds the partition's tier state
+ * from the metadata, and the committed manifest once a reader or the leader has needed it. The
+ * metadata thread changes it. Any thread may read, and no method blocks.
  */
 public final class ReplicaTier {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaTier.class);

@@ -14,8 +14,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Deletions of one leader in the store (S6). They follow each commit. A sweep finds what failures
- * and former leaders have left. Their failure never stops uploads. Belongs to the timer's thread.
+ * Deletes the objects of a tiered partition that its leader no longer needs in the object store
+ * (S6). Deletions follow each commit, and a sweep finds what failures and former leaders have left.
+ * A failed deletion never stops uploads. Belongs to the timer's thread.
  */
 final class TierCleanup {
     private static final Duration FIRST_SWEEP_WITHIN = Duration.ofHours(1);

@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sender of the leaders' commits to the active controller, many in one command. It ignores the
- * answers, because only the metadata feed settles a commit (S3). Belongs to the timer's thread.
+ * Sends the commits of this broker's tiered partitions to the active controller, many in one
+ * command. It ignores the answers, because only the metadata feed settles a commit (S3). Belongs to
+ * the timer's thread.
  */
 final class TierCommitSender {
     private static final Logger LOG = LoggerFactory.getLogger(TierCommitSender.class);

@@ -3,7 +3,10 @@ package io.taffrail.broker.replication.tier;
 
 import io.taffrail.logstore.RestartPoint;
 
-/** Answer to a replica that the metadata has made the leader of a tiered partition (S8, S16). */
+/**
+ * Tells a replica that the metadata has made the leader of a tiered partition whether it may begin
+ * to lead (S8, S16). It may have to wait, or to restart its log first.
+ */
 public sealed interface TierLeaderAdmission {
     /** The replica may not lead yet. */
     record Waiting() implements TierLeaderAdmission {}

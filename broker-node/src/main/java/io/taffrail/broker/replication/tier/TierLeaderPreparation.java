@@ -24,9 +24,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Steps before a replica may lead a tiered partition. After a recovery it finds the highest
- * manifest (S16). If its log does not continue the store, it finds the point at which that log must
- * begin again (S8). Belongs to the timer's thread, but any thread may ask for {@link #admission}.
+ * Prepares a replica to lead a tiered partition. After a recovery of the cluster, it finds the
+ * highest manifest in the object store (S16). If the replica's log does not continue the records in
+ * the store, it finds the point at which that log must begin again (S8). Belongs to the timer's
+ * thread, but any thread may ask for {@link #admission}.
  */
 final class TierLeaderPreparation {
     private static final Logger LOG = LoggerFactory.getLogger(TierLeaderPreparation.class);

@@ -21,7 +21,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Metadata of a tiered partition, from one image.
+ * Holds everything that one metadata image says about a tiered partition: its topic, its tier, its
+ * replicas and its tier state.
  *
  * @param partitions number of partitions of the topic
  * @param metadataIndex version of that image

@@ -11,7 +11,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * State that one leader asks the controllers for, again and again until the feed shows it (S3).
+ * Holds the log start, local start and manifest that the leader of a tiered partition wants the
+ * controllers to commit. It sends them again and again, until the metadata feed shows them (S3).
  * Belongs to the timer's thread.
  */
 final class TierStateProposal {

@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tasks of one leader in the store: one at a time, with a growing pause after failures. So no sweep
- * meets an upload of its own leader. Belongs to the timer's thread, except for the tasks' helpers.
+ * Runs the object store tasks of one tiered partition's leader, one at a time and with a growing
+ * pause after failures. So no sweep meets an upload of its own leader. Belongs to the timer's
+ * thread, except for the methods that the tasks themselves call.
  */
 final class TierTaskRunner {
     private static final Logger LOG = LoggerFactory.getLogger(TierTaskRunner.class);

@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Writes of one leader to the store: data, and then the manifest that names it (S2). Belongs to the
- * timer's thread, but any thread may call {@link #failure} and {@link #end}.
+ * Uploads a leader's segments to the object store: first the data, and then the manifest that names
+ * it (S2). Belongs to the timer's thread, but any thread may call {@link #failure} and {@link
+ * #end}.
  *
  * <p>Failures must not fill the store. So a write that has failed is continued under the same
  * names. Data that cannot be continued is swept before more is sent (S6). For example, manifest 3-7

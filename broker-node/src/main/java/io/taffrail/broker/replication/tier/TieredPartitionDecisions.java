@@ -23,7 +23,10 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.function.LongFunction;
 
-/** Decisions of the replicas of a tiered partition. Pure. Simulations override them. */
+/**
+ * Makes the decisions for the replicas of a tiered partition, such as what to upload next and how
+ * far retention moves the log start and the local start. Pure. Simulations override its methods.
+ */
 public class TieredPartitionDecisions {
     /** Size up to which the segments of a backlog share one upload. */
     static final long MERGED_BYTES = 128 << 20;

@@ -12,8 +12,9 @@ import java.util.UUID;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Store of this broker, as long as it is the cluster's (S13). In another store all requests fail as
- * in an outage, so that no object goes there, and none counts as lost. Thread-safe.
+ * Wraps this broker's object store, and passes requests on only while the store has the cluster's
+ * marker (S13). In any other store all requests fail as in an outage, so that no object goes there,
+ * and none counts as lost. Thread-safe.
  */
 final class VerifiedObjectStore implements ObjectStore {
     private final ObjectStore store;

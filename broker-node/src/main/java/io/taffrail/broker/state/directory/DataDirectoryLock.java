@@ -15,10 +15,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Lock that keeps other processes out of a data directory. The operating system holds it, so that
- * it ends with the process. The file is never deleted, because two processes could then lock two
- * different files of that name. For operators, it contains the id of the process that holds the
- * lock.
+ * Keeps other processes out of a data directory with a file lock. The operating system holds the
+ * lock, so that it ends with the process. The file is never deleted, because two processes could
+ * then lock two different files of that name. For operators, it contains the id of the process that
+ * holds the lock.
  *
  * <p>A second attempt in the same process must not even open the file: POSIX releases the locks
  * that a process has on a file as soon as it closes any descriptor of it.

@@ -9,7 +9,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Services of the machine that a data directory needs besides files. A simulated disk has its own.
+ * Provides what a data directory needs from its machine besides files: a lock, the ids of the boot
+ * and of the disk's attachment, and new unique ids. A simulated disk has its own implementation.
  */
 public interface HostMachine {
     /** Machine that this process runs on. */

@@ -9,9 +9,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Space that a controller holds for the day when its disk has no free byte. Raft stops for good at
- * its first failed write, and without Raft no topic can be deleted. The space is freed in small
- * steps, because another program may take each of them. Thread-safe; methods block.
+ * Reserves disk space in a file, which a controller frees for its Raft log when the disk is full.
+ * Raft stops for good at its first failed write, and without Raft no topic can be deleted. The
+ * space is freed in small steps, because another program may take each of them. Thread-safe;
+ * methods block.
  */
 public final class RaftDiskReserve {
     static final String FILE_NAME = "spare-raft";

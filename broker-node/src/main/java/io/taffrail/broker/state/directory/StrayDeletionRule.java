@@ -8,7 +8,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Rule for when a broker deletes a stray (P4). Pure.
+ * Decides when a broker deletes a stray, which is a log that the metadata no longer assigns to it
+ * (P4). Pure.
  *
  * @param brokerEpoch registration of this process; an image without it may be older than the logs
  * @param lacksRoom whether the disk has reached its reserve, and so refuses appends

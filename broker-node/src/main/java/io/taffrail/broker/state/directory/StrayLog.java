@@ -7,7 +7,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Stray: a log that the metadata no longer places here, but may place here again (P4).
+ * Describes a stray: a log that the metadata no longer assigns to this broker, but may assign to it
+ * again (P4).
  *
  * @param directory present directory of the log
  * @param age time that this process has known it as a stray; a restart begins at zero, so that a

@@ -20,8 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Strays of a data directory (P4). They are renamed, not deleted, because newer metadata may place
- * the logs here again. Identified by the original names of their directories. Thread-safe.
+ * Sets aside, restores and deletes the strays of a data directory: the logs that the metadata no
+ * longer assigns to this broker (P4). They are first renamed, not deleted, because newer metadata
+ * may assign them here again. A stray is identified by the original name of its directory.
+ * Thread-safe.
  */
 final class StrayLogs {
     private static final Logger LOG = LoggerFactory.getLogger(StrayLogs.class);

@@ -13,10 +13,10 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Requests to the active controller. Implementations find it, and send a request again if the node
- * that they asked is not the active controller. A future fails with a {@link
- * io.grpc.StatusRuntimeException}: the controller's own answer, which callers pass on unchanged, or
- * NOT_CONTROLLER if no active controller was found in time.
+ * Declares the requests that a broker sends to the active controller. Implementations find that
+ * controller, and send a request again if the node that they asked is not the active one. A future
+ * fails with a {@link io.grpc.StatusRuntimeException}: the controller's own answer, which callers
+ * pass on unchanged, or NOT_CONTROLLER if no active controller was found in time.
  */
 public interface ControllerRequests {
     /** Sends a client's change. Completes when it is committed, and in effect on this broker. */

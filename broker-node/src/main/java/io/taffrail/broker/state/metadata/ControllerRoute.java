@@ -11,9 +11,10 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Way to one controller. Its configured address may be outdated, and the one that the group names
- * may be unreachable from here, as behind a NAT. So if they differ, a failure of one leads to the
- * other. Guarded by the lock of {@link ControllerChannels}.
+ * Chooses the address at which this broker calls one controller, and holds the connection to it.
+ * The configured address may be outdated, and the one that the quorum names may be unreachable from
+ * here, as behind a NAT. So if they differ, a failure of one leads to the other. Guarded by the
+ * lock of {@link ControllerChannels}.
  */
 final class ControllerRoute {
     private final ChannelFactory factory;

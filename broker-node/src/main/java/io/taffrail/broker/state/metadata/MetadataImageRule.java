@@ -3,7 +3,10 @@ package io.taffrail.broker.state.metadata;
 
 import io.taffrail.model.cluster.MetadataVersion;
 
-/** Rule that decides which metadata images a broker applies. */
+/**
+ * Decides whether a broker applies a metadata image that it has received. {@link #PROTOCOL} is the
+ * rule that the protocol requires.
+ */
 public interface MetadataImageRule {
     /**
      * Rule of the protocol: no image from before the broker's registration, because it may lack

@@ -4,8 +4,9 @@ package io.taffrail.broker.state.metadata;
 import java.time.Duration;
 
 /**
- * Detector of a metadata feed that no longer advances. A controller that is disconnected from the
- * others still serves its feed, but sends nothing new (P6). Times are in nanoseconds of one clock.
+ * Detects that the metadata feed from a controller no longer advances. An open stream proves
+ * nothing: a controller that is disconnected from the others still serves its feed, but sends
+ * nothing new (P6). Times are in nanoseconds of one clock.
  */
 final class MetadataStallDetector {
     private static final long PATIENCE = Duration.ofSeconds(1).toNanos();

@@ -5,7 +5,11 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.MetadataImage;
 
-/** Error for a topic or a partition that is not in this broker's metadata. */
+/**
+ * Chooses the error for a topic or partition that is not in this broker's metadata. Clients do not
+ * retry after UNKNOWN_TOPIC, so a broker that has not read any metadata yet answers with an error
+ * that they do retry.
+ */
 public final class MissingTopicErrors {
     private MissingTopicErrors() {}
 

@@ -8,8 +8,9 @@ import io.taffrail.model.cluster.MetadataImage;
 import java.util.Optional;
 
 /**
- * Error of a broker that has not read the cluster's metadata yet. Its empty image must not pass for
- * an empty cluster. That state lasts while it reaches no controller, or waits for its disk (P2).
+ * Creates the error of a broker that has not read the cluster's metadata yet, so that its empty
+ * image does not pass for an empty cluster. That state lasts while the broker reaches no
+ * controller, or waits for its disk (P2).
  */
 public final class NoMetadataError {
     private NoMetadataError() {}

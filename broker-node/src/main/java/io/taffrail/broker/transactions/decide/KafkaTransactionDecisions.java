@@ -19,7 +19,11 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 
-/** Decisions about the transactions of staged writers (K2 to K6, K9). */
+/**
+ * Decides about the transactions of Kafka's producers at their coordinator: adding partitions and
+ * groups, committing or aborting, and answering the participants that ask for the outcome (K2 to
+ * K6, K9).
+ */
 public final class KafkaTransactionDecisions {
     private KafkaTransactionDecisions() {}
 

@@ -26,7 +26,12 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.function.Predicate;
 
-/** Decisions about the transactions of writers (T1, T4, T5, T7, T8). */
+/**
+ * Decides whether a transaction that a client sends with Transact commits or aborts, and answers
+ * the leaders that ask about their open transactions (T1, T4, T5, T7, T8). The writer's new state
+ * and the positions of its group are stored in one batch, so a failover cannot keep one without the
+ * other.
+ */
 public final class TransactionDecisions {
     /** Maximum number of a writer's shares that wait for their markers. */
     static final int MAX_UNMARKED = 4 * TransactionLimits.MAX_PARTITIONS;

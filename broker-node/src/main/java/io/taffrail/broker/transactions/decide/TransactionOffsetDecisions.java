@@ -20,7 +20,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Decisions about the positions of a transaction (T6). All are checked before the first is stored.
+ * Checks and stores the positions that a transaction commits for its consumer group (T6). Each must
+ * come from a client that may commit it, and must continue the stored position. All are checked
+ * before the first is stored.
  */
 final class TransactionOffsetDecisions {
 

@@ -26,7 +26,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Open transactions of all brokers, and ShareService, through which those answer. Thread-safe. */
+/**
+ * Lists the open transactions of the whole cluster, by asking each broker about the partitions that
+ * it leads. It also defines ShareService, through which brokers answer such questions and the
+ * requests of {@link TransactionPartRouter}. Thread-safe.
+ */
 public final class OpenTransactionListing {
     private static final int MAX_LISTED = 1_000;
     private static final Duration AT_MOST = Duration.ofSeconds(3);

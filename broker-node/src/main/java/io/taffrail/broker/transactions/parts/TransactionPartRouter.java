@@ -35,7 +35,11 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Way from any broker to the leaders of shares. Thread-safe; never blocks. */
+/**
+ * Sends requests about a transaction's records in one partition to that partition's leader, on this
+ * broker or on another one. The leader then checks the records, or appends the marker that ends
+ * them. The requests for one broker share a call. Thread-safe; never blocks.
+ */
 public final class TransactionPartRouter {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionPartRouter.class);
 

@@ -9,7 +9,10 @@ import io.taffrail.model.ReportedTransactionPart;
 import io.taffrail.model.TopicId;
 import java.util.OptionalLong;
 
-/** Conversions between shares and their messages. */
+/**
+ * Converts the descriptions of a transaction's records in one partition to and from their protobuf
+ * messages, which call them a share.
+ */
 public final class TransactionPartTranslator {
 
     private TransactionPartTranslator() {}

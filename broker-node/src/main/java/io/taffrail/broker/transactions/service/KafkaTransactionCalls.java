@@ -18,7 +18,11 @@ import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.WriterIds;
 import java.util.concurrent.CompletableFuture;
 
-/** Methods of TransactionService for staged writers. Thread-safe; they never block. */
+/**
+ * Handles the TransactionService methods for Kafka's transactions, which span several requests:
+ * AddToTransaction, StagePositions and EndTransaction. It checks each request, and passes it to the
+ * responsible coordinator. Thread-safe; no method blocks.
+ */
 record KafkaTransactionCalls(TransactionWrites writes, WriterAccess coordinators) {
 
     private CompletableFuture<WriterResponse> ask(

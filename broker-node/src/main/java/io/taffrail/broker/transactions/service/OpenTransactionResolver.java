@@ -32,8 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Questions of this broker's leaders about their open transactions (T8). A leader never decides
- * alone. It appends the marker that the coordinator's answer calls for, so no transaction can hang.
+ * Asks the coordinators for the outcomes of the transactions that are open in the partitions that
+ * this broker leads (T8). A leader never decides alone. It appends the marker that the
+ * coordinator's answer calls for, so no transaction can hang.
  *
  * <p>{@link #tick} belongs to one thread. Answers arrive on others.
  */

@@ -35,8 +35,9 @@ import java.util.concurrent.CompletionException;
 import java.util.stream.Stream;
 
 /**
- * Transact at the broker that the client calls. Writes or finds the shares, lets their leaders
- * confirm them (T3, T4), and then lets the coordinator decide. Thread-safe; never blocks.
+ * Handles Transact, which commits a whole transaction in one request, at the broker that the client
+ * calls. It writes or finds the transaction's records in each partition, lets their leaders confirm
+ * them (T3, T4), and then lets the coordinator decide. Thread-safe; never blocks.
  */
 final class TransactCalls {
     /**

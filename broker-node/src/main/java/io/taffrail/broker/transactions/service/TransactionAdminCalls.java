@@ -48,7 +48,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
-/** Methods of TransactionService for operators. Thread-safe; they never block. */
+/**
+ * Handles the TransactionService methods for operators, which list open transactions, describe
+ * their producers (writers), and abort transactions. Thread-safe; no method blocks.
+ */
 final class TransactionAdminCalls {
     private final OpenTransactionListing listing;
     private final TransactionPartRouter leaders;

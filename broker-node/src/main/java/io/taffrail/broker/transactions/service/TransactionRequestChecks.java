@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Checks of requests that need no state. */
+/** Checks the fields and limits of TransactionService requests, as far as that needs no state. */
 final class TransactionRequestChecks {
 
     private TransactionRequestChecks() {}

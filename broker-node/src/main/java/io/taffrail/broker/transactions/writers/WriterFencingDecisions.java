@@ -17,7 +17,10 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.function.BiPredicate;
 
-/** Decisions about which process may take the name of a writer (T2). */
+/**
+ * Decides which process may take the name of a transactional producer (writer), and which one is
+ * fenced (T2). A name has one holder at a time, like a transactional id in Kafka.
+ */
 public final class WriterFencingDecisions {
     /** Causes of a close after which any principal may take the name. All others are aborts. */
     private static final Set<String> FREEING_CAUSES =

@@ -15,7 +15,10 @@ import io.taffrail.model.batch.WriterIds;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Decisions that open, close and forget writers (T2, T9). */
+/**
+ * Decides when a coordinator opens, closes and forgets transactional producers, which are called
+ * writers (T2, T9).
+ */
 public final class WriterLifecycleDecisions {
     /** Maximum number of writers in a group, open or closed. */
     public static final int MAX_IN_GROUP = 10_000;

@@ -21,9 +21,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Decisions about the memory of writers (T9, G18). A coordinator can forget only its own writers.
- * So all coordinators forget spare ones long before the broker is full, and the last quarter is
- * kept for owners with few writers. An owner is a principal or, without one, a group.
+ * Decides whether a broker has memory for more transactional producers (writers), and which unused
+ * ones to forget (T9, G18). A coordinator can forget only its own writers. So all coordinators
+ * forget spare ones long before the broker is full, and the last quarter is kept for owners with
+ * few writers. An owner is a principal or, without one, a group.
  */
 public final class WriterMemoryDecisions {
     /** Time without a commit after which an open writer is spare. It exceeds every timeout. */

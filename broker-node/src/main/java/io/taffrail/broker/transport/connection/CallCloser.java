@@ -7,7 +7,10 @@ import io.grpc.ServerCall;
 import io.grpc.StatusRuntimeException;
 import io.taffrail.api.StatusTranslator;
 
-/** Methods that end calls with the details of their status, which are sent in the trailers. */
+/**
+ * Closes a gRPC server call together with the details of its status. The details travel in the
+ * trailers, so closing the call with the status alone would lose them.
+ */
 public final class CallCloser {
     private CallCloser() {}
 

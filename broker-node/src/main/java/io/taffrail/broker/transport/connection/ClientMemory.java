@@ -164,7 +164,7 @@ public final class ClientMemory {
         }
     }
 
-    /** Part of a share that has one owner, who sets it to 0 in the end. */
+    /** Counts the part of a connection's memory that has one owner, who sets it to 0 in the end. */
     public static final class HeldMemory {
         private final ConnectionUsage share; // null: none
         private long bytes;

@@ -20,10 +20,10 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Means to send a client with a stock gRPC channel to another broker (C3). Such a channel keeps its
+ * Sends a client that uses a stock gRPC channel to another broker (C3). Such a channel keeps its
  * connection until GOAWAY, and then tries its addresses from the first one on. It moves only if the
- * connection to this broker fails, so the next connections from its IP address are closed.
- * Thread-safe.
+ * connection to this broker fails, so this filter closes the next connections from the client's IP
+ * address. Thread-safe.
  */
 public final class ClientRedirects extends ServerTransportFilter {
     /**

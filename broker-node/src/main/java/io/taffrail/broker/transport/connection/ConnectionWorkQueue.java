@@ -7,9 +7,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Queue that lets one connection use a few worker threads at a time. A turn ends on the
- * connection's event loop, so workers cannot fill the memory with responses faster than that loop
- * counts them. Tasks with small responses get more turns. Thread-safe.
+ * Queues the tasks of one connection, so that it uses only a few worker threads at a time. More
+ * tasks may run at once if their responses are small. A task counts as running until the
+ * connection's event loop has seen its end, so workers cannot fill the memory with responses faster
+ * than that loop counts them. Thread-safe.
  */
 final class ConnectionWorkQueue {
     private static final int AT_ONCE = Math.max(4, Runtime.getRuntime().availableProcessors());

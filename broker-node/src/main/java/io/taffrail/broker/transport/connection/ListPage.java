@@ -7,7 +7,8 @@ import java.util.Base64;
 import java.util.Optional;
 
 /**
- * Page of a list that a client requests (AIP-158).
+ * Describes the page of a list that a client requests, from the page size and page token of its
+ * request (AIP-158). It also creates the token for the next page.
  *
  * @param size maximum number of items, 1 to 5,000
  * @param after last item of the previous page, as written in its token; empty for the first page

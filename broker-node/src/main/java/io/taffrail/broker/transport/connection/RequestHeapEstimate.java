@@ -11,8 +11,9 @@ import io.taffrail.model.RefusedException;
 import java.io.IOException;
 
 /**
- * Estimate of the heap that parsing a request takes. Two bytes on the wire can become an object, so
- * a request of allowed size can fill the heap.
+ * Estimates how much heap a protobuf request will take once it is parsed, without parsing it. A
+ * limit on the encoded size is not enough: two bytes on the wire can become an object, so a request
+ * of allowed size can fill the heap.
  */
 public final class RequestHeapEstimate {
     private static final int OBJECT_BYTES = 64;

@@ -9,10 +9,10 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Netty handler that closes connections whose clients do not even answer pings. It must act before
- * gRPC's keepalive does, which resets each stream: a client that was only paused would then read
- * CANCELLED, which programs do not retry. A closed connection gives UNAVAILABLE. The handler
- * belongs in the pipeline of a listening channel.
+ * Closes connections whose clients do not even answer pings. It must act before gRPC's keepalive
+ * does, which resets each stream: a client that was only paused would then read CANCELLED, which
+ * programs do not retry. A closed connection gives UNAVAILABLE instead. This Netty handler belongs
+ * in the pipeline of a listening channel.
  */
 public final class SilentConnectionTimeout extends ChannelInboundHandlerAdapter {
     private final Duration limit;

@@ -9,9 +9,9 @@ import io.grpc.ServerInterceptor;
 import io.taffrail.broker.ListenerRegistration;
 
 /**
- * Interceptor for services that do not use a {@link StreamLifetime} themselves, such as health
- * watches. It ends their calls with the lifetime, because they would keep an old connection or a
- * stopping server open.
+ * Ends the calls of a gRPC service when the {@link StreamLifetime} of their connection is over. It
+ * is for services that do not watch the lifetime themselves, such as health watches. Their calls
+ * would otherwise keep an old connection or a stopping server open.
  */
 public final class StreamLifetimeInterceptor implements ServerInterceptor {
     private final boolean outlivesAge;

@@ -5,7 +5,7 @@ import com.sun.net.httpserver.HttpExchange;
 import java.util.function.Function;
 
 /**
- * Page that is served under a path.
+ * Pairs a path on the node's HTTP port with the function that answers requests for it.
  *
  * @param content returns the page for a request
  */

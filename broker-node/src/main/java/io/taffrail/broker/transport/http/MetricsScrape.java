@@ -3,7 +3,7 @@ package io.taffrail.broker.transport.http;
 
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
 
-/** Response with all metrics in one of Prometheus' formats. */
+/** Builds the HTTP response with all metrics, in the Prometheus format that the scraper accepts. */
 final class MetricsScrape {
     private static final String TEXT = "text/plain; version=0.0.4; charset=utf-8";
     private static final String OPEN_METRICS =

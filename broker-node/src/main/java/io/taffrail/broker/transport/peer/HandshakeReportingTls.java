@@ -15,8 +15,9 @@ import java.util.function.BiConsumer;
 import javax.net.ssl.SSLSession;
 
 /**
- * TLS of a gRPC client that reports each connection after its handshake, on the event loop. gRPC
- * has no other way to close a channel's connection and keep the channel.
+ * Sets up TLS for a gRPC client, and reports each connection after its handshake, on the event
+ * loop. The receiver can then close that connection later. gRPC has no other way to close a
+ * channel's connection and keep the channel.
  */
 final class HandshakeReportingTls implements InternalProtocolNegotiator.ProtocolNegotiator {
     private final InternalProtocolNegotiator.ProtocolNegotiator tls;

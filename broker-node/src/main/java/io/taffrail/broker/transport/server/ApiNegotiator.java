@@ -27,9 +27,9 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 
 /**
- * Start of connections to the API port. On a secured node, the first byte decides between TLS and
- * plaintext. So a cluster is secured without new addresses, and afterwards a client without TLS
- * gets an answer that says what it lacks.
+ * Sets up each new connection to the API port. On a secured node, the first byte decides between
+ * TLS and plaintext. So a cluster is secured without new addresses, and afterwards a client without
+ * TLS gets an answer that says what it lacks.
  */
 record ApiNegotiator(Optional<ApiSecurity> security, ClientMemory memory)
         implements InternalProtocolNegotiator.ProtocolNegotiator {

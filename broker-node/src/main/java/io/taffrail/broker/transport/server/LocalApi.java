@@ -23,9 +23,10 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Way to the API for a server of another protocol in this process. Its calls pass the same access
- * control, limits and counters as those from the network, but no socket and no other thread. They
- * count as calls of its client through a trusted proxy. Thread-safe.
+ * Lets a server of another protocol in this process, such as the Kafka gateway, call the node's
+ * gRPC API. Its calls pass the same access control, limits and counters as those from the network,
+ * but use no socket and no other thread. They count as calls of that server's client through a
+ * trusted proxy. Thread-safe.
  */
 final class LocalApi {
     private final Map<String, ServerMethodDefinition<?, ?>> methods;

@@ -7,8 +7,8 @@ import io.taffrail.broker.transport.stream.ReceiveBuffers.Loan;
 import java.util.Iterator;
 
 /**
- * Result of parsing a request. If a marshaller throws, gRPC answers UNKNOWN. Therefore the error is
- * returned as a value, and {@link MalformedRequests} answers the client.
+ * Holds a parsed request, or the reason why it was refused. If a marshaller throws, gRPC answers
+ * UNKNOWN. So the error is returned as a value, and {@link MalformedRequests} answers the client.
  */
 sealed interface RequestParseResult<Q> {
     /** Answer to a request that cannot be parsed. */

@@ -23,12 +23,12 @@ import java.io.InputStream;
 import java.util.function.ToIntFunction;
 
 /**
- * Size of the message that a call receives at present. Refuses the call as soon as a message grows
- * above the limit, so that no more than the limit is buffered. Also counts it in {@link
- * ClientMemory}.
+ * Limits the size of the message that a call is receiving. It refuses the call as soon as a message
+ * grows above the limit, so that no more than the limit is buffered. It also counts the message in
+ * {@link ClientMemory}.
  *
- * <p>gRPC's own limit does not do: its answer has no details, and once response headers were sent,
- * the client sees CANCELLED without a reason. Used on the connection's event loop only.
+ * <p>gRPC's own limit is not enough: its answer has no details, and once response headers were
+ * sent, the client sees CANCELLED without a reason. Used on the connection's event loop only.
  */
 final class RequestSizeLimit extends ServerStreamTracer {
     private static final Context.Key<RequestSizeLimit> OF_CALL = Context.key("request-size");

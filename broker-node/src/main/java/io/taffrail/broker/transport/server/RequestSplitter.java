@@ -14,9 +14,9 @@ import java.util.Iterator;
 import java.util.function.Consumer;
 
 /**
- * Delivery of a call's requests that takes messages with {@link MessageParts} apart. The access
- * control and the handler see each part as a request, and only when the handler has asked for one.
- * On the connection's event loop.
+ * Splits a message in which a client has merged several requests ({@link MessageParts}), and
+ * delivers them one by one. The access control and the handler see each part as a request, and only
+ * when the handler has asked for one. Used on the connection's event loop.
  */
 final class RequestSplitter<Q> {
     /** Estimated heap of a part without its bytes. */

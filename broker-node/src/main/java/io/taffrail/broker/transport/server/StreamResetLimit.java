@@ -23,10 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limit for the calls that one connection cancels. A cancelled call counts in no quota and frees
- * its stream at once, so a client could cause work without end (CVE-2023-44487). The limit of gRPC
- * does not do, because it would also close the connection of a broker that passes on the
- * cancellations of all its clients. Thread-safe.
+ * Limits how many calls one connection may cancel in a time window. A cancelled call counts in no
+ * quota and frees its stream at once, so a client could cause work without end (CVE-2023-44487).
+ * gRPC's own limit does not fit, because it would also close the connection of a broker that passes
+ * on the cancellations of all its clients. Thread-safe.
  */
 final class StreamResetLimit extends ServerTransportFilter implements ServerInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(StreamResetLimit.class);

@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Limit for the memory that the handlers of clients' unary calls need. Closing a connection does
- * not free it, because work such as a lookup or a request to the controller outlasts its call. So
- * large calls are refused before they are parsed. Thread-safe.
+ * Limits the memory that the handlers of clients' unary calls need together. Closing a connection
+ * does not free that memory, because work such as a lookup or a request to the controller outlasts
+ * its call. So large calls are refused before they are parsed. Thread-safe.
  */
 final class UnaryCallMemoryLimit {
     private static final Logger LOG = LoggerFactory.getLogger(UnaryCallMemoryLimit.class);

@@ -2,10 +2,10 @@
 package io.taffrail.broker.transport.stream;
 
 /**
- * Size of a slot's next read, which follows from the last one. A read states its limit before it
- * starts, so that many small reads can share the memory of a few large ones ({@link ReadPermits}).
- * If its first entry is larger, it returns only that size, and the slot reads again. Belongs to the
- * stream's thread.
+ * Chooses the size of a slot's next read from the size of its last one. A read states its limit
+ * before it starts, so that many small reads can share the memory of a few large ones ({@link
+ * ReadPermits}). If its first entry is larger than the limit, the read returns only that size, and
+ * the slot reads again. Belongs to the stream's thread.
  */
 public final class AdaptiveReadSize {
     /** Limit of a read whose result can be much larger than its entries. */

@@ -17,9 +17,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Executor for short tasks that may hang on a disk, such as appends. A thread runs the tasks that
- * wait as one batch, whose {@link DeferredWakeups} it does together. If a task of the batch hangs,
- * the timer does those of the tasks before it, and starts another thread for the tasks behind it.
+ * Runs short tasks that may hang on a disk, such as appends. One thread runs all waiting tasks as a
+ * batch, and does their {@link DeferredWakeups} together at its end. If a task hangs, the timer
+ * does the wake-ups of the tasks before it, and starts another thread for the tasks behind it.
  * Thread-safe.
  */
 public final class BatchingExecutor implements Executor {

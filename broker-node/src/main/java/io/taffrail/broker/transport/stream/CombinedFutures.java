@@ -4,7 +4,7 @@ package io.taffrail.broker.transport.stream;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Combination of futures. */
+/** Combines a list of futures into one future of the list of their results. */
 public final class CombinedFutures {
 
     private CombinedFutures() {}

@@ -7,9 +7,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 
 /**
- * Wake-ups of other threads that one thread collects during a piece of work, and does at its end. A
- * thread that is woken for the first of many small tasks sleeps again before the second, so each of
- * them would cost a wake-up, a message and a write to a socket. Thread-safe.
+ * Collects the wake-ups of other threads that one thread causes during a piece of work, and does
+ * them at its end. Waking at once would be slower: a thread that is woken for the first of many
+ * small tasks sleeps again before the second, so each task would cost a wake-up, a message and a
+ * write to a socket. Thread-safe.
  */
 public final class DeferredWakeups {
     private static final ThreadLocal<DeferredWakeups> CURRENT = new ThreadLocal<>();

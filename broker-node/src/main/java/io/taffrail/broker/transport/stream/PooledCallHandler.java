@@ -15,8 +15,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 
 /**
- * Stream on which another broker asks one question after the other, in the place of a call for
- * each. A failure ends it. It ends with OK only while no question is in progress.
+ * Serves a streaming call on which another broker sends one request after the other, instead of
+ * starting a call for each. It is the server's side of {@code PooledCalls}. A failure ends the
+ * stream. It ends with OK only while no request is in progress.
  */
 public final class PooledCallHandler<Q, R> implements StreamHandler<Q> {
     private final String method;

@@ -10,11 +10,12 @@ import java.util.Set;
 import java.util.function.Consumer;
 
 /**
- * Turns of a stream's slots to read on other threads. A turn lasts until its result is delivered,
- * which limits the memory of the stream. A read that takes long loses its turn, so that a log that
- * hangs does not stop the other slots.
+ * Limits how many slots (partitions) of one stream read their logs on other threads at the same
+ * time. A read holds its permit until its result is delivered, which limits the memory of the
+ * stream. A read that takes long loses its permit, so that a log that hangs does not stop the other
+ * slots.
  *
- * <p>Reads with a small {@link AdaptiveReadSize} get more turns. On busy processors a change of
+ * <p>Reads with a small {@link AdaptiveReadSize} get more permits. On busy processors a change of
  * threads and back takes milliseconds, so a few small reads at a time are slower than a producer.
  * Belongs to the stream's thread.
  */
@@ -62,7 +63,7 @@ final class ReadPermits {
         this.wake = wake;
     }
 
-    /** Turn of one read. */
+    /** Allows one read to run, and lasts until its result is delivered. */
     final class ReadPermit {
         private final int limitBytes;
         private boolean reading = true;

@@ -10,8 +10,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongConsumer;
 
 /**
- * Limit for the memory of all responses that wait for slow clients. A client that holds nothing
- * always gets {@value #FLOOR_BYTES} bytes, so that slow clients cannot starve the others by holding
+ * Limits the memory of all responses that wait for slow clients. A client that holds nothing always
+ * gets {@value #FLOOR_BYTES} bytes, so that slow clients cannot starve the others by holding
  * everything. The sum can therefore exceed the limit by one floor for each client, and by what
  * single batches need beyond their reservation. Thread-safe.
  */

@@ -16,9 +16,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * Sends what the slots of a stream have, in turn. Nothing is read while the receiver is slow. So a
- * stream holds what gRPC accepts, one more response, and the results of a few reads ({@link
- * ReadPermits}). Belongs to the stream's thread.
+ * Sends the responses of a stream's slots (partitions), which take turns. Nothing is read from the
+ * logs while the receiver is slow. So a stream holds only what gRPC accepts, one more response, and
+ * the results of a few reads ({@link ReadPermits}). Belongs to the stream's thread.
  */
 public final class SlotSender {
     /** Part of a stream that has responses to send. */

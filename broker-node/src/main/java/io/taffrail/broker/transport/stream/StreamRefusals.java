@@ -6,8 +6,8 @@ import io.taffrail.model.LogFailure;
 import java.util.Optional;
 
 /**
- * Way on which the access control tells the stream of a call what it has refused. gRPC's own events
- * cannot say that. Has no effect if no {@link ServerStream} serves the call.
+ * Lets the access control tell a stream that it has refused one of its slots, or the whole call.
+ * gRPC's own events cannot say that. It has no effect if no {@link ServerStream} serves the call.
  */
 public final class StreamRefusals {
     /** Key in the context of a call that is checked. */

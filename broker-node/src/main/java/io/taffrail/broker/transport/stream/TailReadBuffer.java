@@ -7,8 +7,8 @@ import java.nio.ByteBuffer;
 import java.util.function.IntFunction;
 
 /**
- * Memory for one read of entries that were just appended. Closing releases it, unless it was taken.
- * For one thread.
+ * Provides the buffer for one read of entries that were just appended to a log. Closing releases
+ * the buffer, unless the caller has taken it. For one thread.
  */
 public final class TailReadBuffer implements IntFunction<ByteBuffer>, AutoCloseable {
     private final EntrySource source;

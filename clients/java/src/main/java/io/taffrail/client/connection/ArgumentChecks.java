@@ -10,8 +10,8 @@ import java.util.Set;
 import java.util.regex.Pattern;
 
 /**
- * Checks of input that has the right type, but would not do what was meant. Each throws an {@link
- * IllegalArgumentException}.
+ * Refuses input from the application that has the right type, but would not do what was meant, such
+ * as a timestamp in seconds. Each check throws an {@link IllegalArgumentException}.
  */
 public final class ArgumentChecks {
     public static final String DELIVER_AT = "taffrail-deliver-at";

@@ -11,7 +11,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import java.util.function.Supplier;
 
-/** Rules that the blocking methods of the client share. */
+/**
+ * Waits for futures on behalf of the client's blocking methods, so that they all treat timeouts,
+ * interrupts and failures alike.
+ */
 public final class BlockingWaits {
     /** About 146 years, so that sums with {@link System#nanoTime} can still be compared. */
     private static final long LONGEST_NANOS = Long.MAX_VALUE / 2;

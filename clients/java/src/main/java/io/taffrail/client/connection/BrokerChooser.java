@@ -12,8 +12,8 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * Choice of a broker for requests that every broker can answer. Prefers the bootstrap addresses to
- * other brokers of the cluster. Thread-safe.
+ * Chooses the broker for a request that any broker can answer. It prefers the bootstrap addresses
+ * to the other brokers of the cluster, and avoids those that failed recently. Thread-safe.
  */
 final class BrokerChooser {
     private final List<HostPort> bootstrap;

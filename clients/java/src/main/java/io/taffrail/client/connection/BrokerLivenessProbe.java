@@ -13,8 +13,9 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Liveness check of a broker that was silent for a while. A process that is paused or disconnected
- * keeps its connections open and sends nothing; gRPC's own pings need half a minute to notice that.
+ * Sends a small request to a broker that has been silent for a while, to find out whether it is
+ * alive. A process that is paused or disconnected keeps its connections open and sends nothing.
+ * gRPC's own pings need half a minute to notice that.
  */
 final class BrokerLivenessProbe implements StreamObserver<ListTopicsResponse> {
     /** Time since a broker's last answer after which it is probed. */

@@ -15,7 +15,10 @@ import java.util.concurrent.SynchronousQueue;
 import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
-/** State that all parts of a client share: channels, metadata and threads. Thread-safe. */
+/**
+ * Holds what all producers, consumers and admin calls of one client share: the gRPC channels to the
+ * brokers, the cluster's metadata, and the threads. Thread-safe.
+ */
 public final class ClusterConnection implements AutoCloseable {
     private static final Duration IDLE_ANSWER_THREAD = Duration.ofSeconds(10);
 

@@ -12,8 +12,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Tracks whether brokers can be reached, and decides when calls fail instead of being retried.
- * Thread-safe.
+ * Tracks for how long a client has reached no broker. After the connect timeout, it lets calls fail
+ * instead of being retried. Thread-safe.
  */
 final class ClusterReachability {
     private final List<HostPort> bootstrap;

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.connection;
 
-/** Kinds of traffic. Each has its own connection, so that none waits for another. */
+/**
+ * Names the kinds of traffic between a client and a broker. Each kind has its own connection, so
+ * that none waits for another.
+ */
 public enum ConnectionPurpose {
     /** Metadata, admin calls, producers' identities. */
     CONTROL,

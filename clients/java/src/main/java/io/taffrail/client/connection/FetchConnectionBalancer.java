@@ -7,7 +7,11 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.EnumSet;
 
-/** Distribution of a client's consumers over its connections for records. Thread-safe. */
+/**
+ * Spreads the consumers of a client over its connections for fetching, so that one that catches up
+ * does not delay one at the end of the log. A new consumer gets the connection with the fewest
+ * others. Thread-safe.
+ */
 public final class FetchConnectionBalancer {
     private final Multiset<ConnectionPurpose> consumers =
             EnumMultiset.create(ConnectionPurpose.class);

@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.OptionalInt;
 
 /**
- * Metadata of a topic.
+ * Holds what a client knows about one topic: its id, the leaders of its partitions, and the limits
+ * for its records.
  *
  * @param topicId topic id as text
  * @param version version of the metadata that this state is from

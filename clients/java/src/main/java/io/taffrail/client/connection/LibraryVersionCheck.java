@@ -11,8 +11,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Check of the versions of gRPC, protobuf and Netty, which the application's build chooses. Without
- * it, a conflict ends a task on another thread, and the caller sees only a timeout. Thread-safe.
+ * Checks that the client works with the versions of gRPC, protobuf and Netty that the application's
+ * build has chosen. Without this check, a conflict ends a task on another thread, and the caller
+ * sees only a timeout. Thread-safe.
  */
 public final class LibraryVersionCheck {
     /** Found once, because only the first use of a broken class reports the cause. */

@@ -5,7 +5,8 @@ import java.time.Duration;
 import java.util.OptionalLong;
 
 /**
- * Limit for a message that can repeat quickly: the first at once, then one in 10 s. Thread-safe.
+ * Limits how often a repeating message is logged: the first at once, then one every 10 s, with the
+ * number of events since. Thread-safe.
  */
 public final class LogMessageLimiter {
     private static final long INTERVAL_NANOS = Duration.ofSeconds(10).toNanos();

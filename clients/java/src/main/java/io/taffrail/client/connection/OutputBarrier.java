@@ -8,8 +8,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Buffered records of a client's producers, for which its consumers and workers wait before they
- * finish an input. Thread-safe.
+ * Lets a client's consumers and queue workers wait until its producers have stored their buffered
+ * records. They do so before they commit or finish an input, because otherwise the input could
+ * count as done while its output is lost. Thread-safe.
  */
 public final class OutputBarrier {
     /** Producer of the application. */

@@ -6,7 +6,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Broker to contact for a partition, and the metadata to send with the request (P14).
+ * Names the broker that a client contacts for a partition, with the topic id and leader epoch to
+ * send in the request (P14).
  *
  * @param address address of the leader, a follower or a forwarding broker
  * @param topicId topic id, if known

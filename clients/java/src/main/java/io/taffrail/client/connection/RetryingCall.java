@@ -19,9 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Single request, retried at other brokers. A failure to connect is always retried, because nothing
- * was sent. If the broker may have acted on the request, it is retried only if a repetition does no
- * harm.
+ * Sends one unary gRPC request of a client, and retries it at other brokers. A failure to connect
+ * is always retried, because nothing was sent. If the broker may have acted on the request, it is
+ * retried only if a repetition does no harm.
  */
 public final class RetryingCall<Q, A> {
     /** Minimum number of attempts for which the time of a repeatable request is enough. */

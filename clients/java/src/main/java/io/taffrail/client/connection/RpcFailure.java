@@ -22,7 +22,9 @@ import java.util.regex.Pattern;
 import javax.net.ssl.SSLHandshakeException;
 
 /**
- * Reason why a call, a stream or a slot ended.
+ * Describes why a client's call, stream, or slot of one partition on a stream has ended. It tells
+ * the cluster's own refusals from failures of the network, so that callers can decide whether and
+ * where to retry.
  *
  * @param answer decision of the cluster; empty if the network, a proxy or this client caused the
  *     failure

@@ -6,9 +6,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Time for which a caller waits for a topic that the broker does not know, because it may just have
- * been created. A program that keeps asking stops waiting, or a bulk load would take that time for
- * each record. For one thread.
+ * Decides how long a caller waits for a topic that the broker does not know, because the topic may
+ * just have been created. A program that keeps asking for it stops waiting, or a bulk load would
+ * spend that time on each record. For one thread.
  */
 final class UnknownTopicGrace {
     private static final Duration GRACE = Duration.ofSeconds(1);

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Requests for answers that have several pages. */
+/**
+ * Fetches all pages of the answer to an admin call, one after the other, by following the page
+ * tokens.
+ */
 final class AdminPagination {
     private AdminPagination() {}
 

@@ -10,8 +10,9 @@ import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
- * Result of an admin call, with the message from which it was read. The command line prints the
- * message as JSON. If the answer had several pages, the message has the contents of all. Immutable.
+ * Pairs the result of an admin call with the protobuf message from which it was read, so that the
+ * command line can print the message as JSON. If the answer had several pages, the message has the
+ * contents of all. Immutable.
  */
 public final class AdminReply<T> {
     private final Message message;

@@ -21,7 +21,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/** Calls about recovery points, for the command line. Thread-safe. */
+/**
+ * Makes the admin calls that list, take, delete and restore recovery points, for the command line.
+ * Thread-safe.
+ */
 public final class BackupAdminCalls {
     private final ClusterConnection connection;
 

@@ -15,7 +15,7 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
-/** Admin calls about brokers that leave, for good or for another disk. */
+/** Makes the admin calls that decommission a broker, unregister it, or declare its disk lost. */
 public final class BrokerRemovalCalls {
     private final ClusterConnection connection;
 

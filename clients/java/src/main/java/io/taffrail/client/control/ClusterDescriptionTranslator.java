@@ -26,7 +26,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/** Conversion of protobuf messages about the cluster, its brokers and its controllers. */
+/**
+ * Translates protobuf messages about the cluster, its brokers and its controllers to the public
+ * result types of the admin API.
+ */
 final class ClusterDescriptionTranslator {
     private ClusterDescriptionTranslator() {}
 

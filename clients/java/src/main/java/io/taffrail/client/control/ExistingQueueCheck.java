@@ -9,7 +9,10 @@ import io.taffrail.model.LogError;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Decision whether the creation of a queue failed only because an operator has altered it. */
+/**
+ * Decides whether the creation of a work queue failed only because the queue exists and an operator
+ * has altered its settings. In that case the application goes on with the settings in effect.
+ */
 final class ExistingQueueCheck {
     private ExistingQueueCheck() {}
 

@@ -4,7 +4,10 @@ package io.taffrail.client.control;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.model.LogError;
 
-/** Check for answers that would look valid, but be wrong, if an unsupported node gave them. */
+/**
+ * Refuses an answer that lacks a field which every supported node sets. Such an answer comes from a
+ * node that is too old, and would look valid but be wrong.
+ */
 final class NodeVersionCheck {
     private NodeVersionCheck() {}
 

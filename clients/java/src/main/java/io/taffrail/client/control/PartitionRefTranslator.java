@@ -5,7 +5,10 @@ import io.taffrail.client.PartitionRef;
 import io.taffrail.client.admin.ReassignmentStatus;
 import java.util.OptionalLong;
 
-/** Conversion of partitions and their reassignments from and to protobuf messages. */
+/**
+ * Translates references to partitions, and the status of their reassignments, between protobuf
+ * messages and the client's public types.
+ */
 final class PartitionRefTranslator {
     private PartitionRefTranslator() {}
 

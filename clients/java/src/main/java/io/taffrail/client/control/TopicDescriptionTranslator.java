@@ -19,7 +19,10 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
 
-/** Conversion of protobuf messages about topics and partitions. */
+/**
+ * Translates protobuf messages about topics and partitions to the public result types of the admin
+ * API.
+ */
 final class TopicDescriptionTranslator {
     private TopicDescriptionTranslator() {}
 

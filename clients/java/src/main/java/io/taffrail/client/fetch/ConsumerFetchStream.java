@@ -23,8 +23,9 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Fetch stream to one broker, with a slot for each partition that is read there. Call its methods
- * only under the consumer's lock. Callbacks from gRPC take the lock themselves.
+ * Implements a consumer's end of the Fetch stream to one broker. The stream carries many
+ * partitions, each in a numbered slot. Call its methods only under the consumer's lock; callbacks
+ * from gRPC take the lock themselves.
  */
 final class ConsumerFetchStream {
     /** Three times the interval in which a follower sends something. */

@@ -29,10 +29,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Open slots of a consumer. Keeps one slot open for each assigned partition, at a follower in the
- * client's rack, at its leader, or through a forwarding broker, and decides what to do when one
- * ends. The application's threads call it only under the consumer's lock. Callbacks on gRPC's
- * threads and the client's timer take the lock themselves, and notify the threads that wait for it.
+ * Fetches a consumer's partitions in the background. For each assigned partition it keeps one slot
+ * open on a {@link ConsumerFetchStream}: at a follower in the client's rack, at the leader, or
+ * through a forwarding broker. When a slot ends, it decides what to do next.
+ *
+ * <p>The application's threads call it only under the consumer's lock. Callbacks on gRPC's threads
+ * and the client's timer take the lock themselves, and notify the threads that wait for it.
  */
 final class ConsumerFetcher implements ConsumerFetchStream.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(ConsumerFetcher.class);

@@ -5,8 +5,9 @@ import io.taffrail.model.Backoff;
 import java.time.Duration;
 
 /**
- * Time in which a reader stays with the leader after a follower has failed. It grows if that
- * happens often, because each move discards fetched records. Used under the consumer's lock.
+ * Decides how long a consumer reads a partition from the leader after reading from a follower has
+ * failed. The time grows if that happens often, because each move discards fetched records. Used
+ * under the consumer's lock.
  */
 final class FollowerFetchBackoff {
     private static final Backoff PAUSES =

@@ -5,9 +5,9 @@ import io.taffrail.client.GroupConsumerSettings;
 import java.time.Duration;
 
 /**
- * Limit for the records of a poll that follows the application's pace. A member commits, releases
- * and notices a loss only between two polls, so their records must take little time. For one thread
- * at a time.
+ * Adapts the number of records in a poll to the speed at which the application processes them. A
+ * group consumer commits, releases partitions and notices their loss only between two polls, so the
+ * records of one poll must take little time. For one thread at a time.
  */
 final class AdaptivePollLimit {
     /** Gives 3 s with the default release timeout, which is also well below the session timeout. */

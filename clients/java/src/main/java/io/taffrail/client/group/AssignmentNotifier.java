@@ -10,8 +10,10 @@ import java.util.Set;
 import java.util.function.BooleanSupplier;
 
 /**
- * Calls of the application's {@link AssignmentListener}, in step with the reader. For the thread
- * that polls or closes the consumer.
+ * Applies a rebalance to what a group consumer fetches, and tells the application's {@link
+ * AssignmentListener} which partitions were lost, revoked and assigned. It keeps both in step, so
+ * that no record arrives before the listener could seek. For the thread that polls or closes the
+ * consumer.
  */
 final class AssignmentNotifier {
     private final AssignmentListener listener;

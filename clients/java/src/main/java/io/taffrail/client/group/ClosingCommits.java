@@ -18,7 +18,10 @@ import java.util.concurrent.TimeoutException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Commits of a group consumer that is being closed. For the thread that closes it. */
+/**
+ * Makes the last offset commits of a group consumer that is being closed, and leaves the group. For
+ * the thread that closes the consumer.
+ */
 final class ClosingCommits {
     private static final Logger LOG = LoggerFactory.getLogger(ClosingCommits.class);
 

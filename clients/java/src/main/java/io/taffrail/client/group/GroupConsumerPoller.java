@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Waits of a group consumer's polls for records. For the polling thread, except {@link #wakeup},
- * {@link #close} and {@link #isClosed}.
+ * Does the waiting in a group consumer's poll: it collects records until it has enough, the
+ * deadline passes, or the consumer is woken or closed. For the polling thread, except {@link
+ * #wakeup}, {@link #close} and {@link #isClosed}.
  */
 final class GroupConsumerPoller {
     /** Interval at which a waiting poll looks for positions that moved without records. */

@@ -16,8 +16,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * High watermarks of a member's partitions, requested in the background. A partition that is paused
- * or stuck gets no responses, so its lag would otherwise stop growing. Thread-safe.
+ * Asks in the background for the high watermarks of a group consumer's partitions, to compute its
+ * lag. A partition that is paused or stuck gets no fetch responses, so its lag would otherwise stop
+ * growing. Thread-safe.
  */
 final class HighWatermarkPoller {
     private static final Duration INTERVAL = Duration.ofSeconds(5);

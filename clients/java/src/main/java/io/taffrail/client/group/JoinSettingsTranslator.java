@@ -9,7 +9,10 @@ import io.taffrail.client.GroupConsumerSettings;
 import io.taffrail.client.StartFrom;
 import java.util.Collection;
 
-/** Translator of settings to the terms on which a member joins. */
+/**
+ * Translates the settings of a group consumer to the protobuf message with which it joins its
+ * group.
+ */
 final class JoinSettingsTranslator {
     private JoinSettingsTranslator() {}
 

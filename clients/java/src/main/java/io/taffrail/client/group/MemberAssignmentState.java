@@ -21,9 +21,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 
 /**
- * Partitions of a group consumer, as its application and its reader know them. Pure: it decides
- * what a new assignment changes, and {@link ReaderAssignment} acts. The consumer's monitor guards
- * it, except for the unannounced partitions, which only the polling thread uses.
+ * Tracks the partitions of a group consumer: those that the application was told about, and those
+ * that are being fetched. Pure: it decides what a new assignment changes, and {@link
+ * ReaderAssignment} acts. The consumer's monitor guards it, except for the unannounced partitions,
+ * which only the polling thread uses.
  */
 final class MemberAssignmentState {
     /**

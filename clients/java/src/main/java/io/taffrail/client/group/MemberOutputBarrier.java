@@ -9,8 +9,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Wait of a member's commits and releases for the records that its client has sent before.
- * Thread-safe.
+ * Makes a group consumer wait, before it commits or releases partitions, until the records that its
+ * client has produced so far are stored. If one of them has failed, no further position is stored,
+ * so the input is processed again. Thread-safe.
  */
 final class MemberOutputBarrier {
     private final OutputBarrier.Watch watch;

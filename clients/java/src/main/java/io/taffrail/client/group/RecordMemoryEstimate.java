@@ -5,7 +5,10 @@ import io.taffrail.client.ConsumerRecord;
 import io.taffrail.model.batch.RecordHeader;
 import java.util.Collection;
 
-/** Estimate of the memory of decoded records. */
+/**
+ * Estimates the heap that decoded records take, so that the lists for the application can be
+ * limited by size.
+ */
 public final class RecordMemoryEstimate {
     /** Size at which a list for the application is complete. */
     public static final long FULL_LIST = 32 << 20;

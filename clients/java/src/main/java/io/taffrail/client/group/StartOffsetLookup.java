@@ -16,8 +16,8 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Lookup of the offset to which a start leads. A group needs the offset itself, because it commits
- * it.
+ * Asks the cluster which offset of a partition a start position such as "earliest" or a timestamp
+ * stands for. A group consumer needs the offset itself, because it commits it.
  */
 final class StartOffsetLookup {
     private final Admin admin;

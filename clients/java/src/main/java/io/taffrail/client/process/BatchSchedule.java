@@ -16,8 +16,9 @@ import java.util.Map;
 import java.util.Queue;
 
 /**
- * Schedule of lists with equal shares of the partitions. The caller reports the outcome of a list
- * before any other call.
+ * Schedules records for a processor whose handler takes batches. The partitions take turns, so each
+ * gets an equal share of a batch. The caller reports the outcome of a batch before it makes any
+ * other call.
  */
 final class BatchSchedule implements HandlerSchedule<BatchSchedule.Batch> {
     record Batch(List<ConsumerRecord> records, long failures) implements HandlerSchedule.Task {}

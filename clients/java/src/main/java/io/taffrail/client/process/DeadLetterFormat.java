@@ -12,7 +12,11 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Copy of a failed record, with the headers that all client packages write (PROTOCOL.md). */
+/**
+ * Builds the record for a processor's dead-letter topic: a copy of the failed record, with headers
+ * that name its origin and the error. The clients of all languages write the same headers
+ * (PROTOCOL.md).
+ */
 final class DeadLetterFormat {
     private static final int MAX_ERROR_BYTES = 1_000;
 

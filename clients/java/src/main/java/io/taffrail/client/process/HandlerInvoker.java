@@ -11,7 +11,10 @@ import java.util.concurrent.ExecutionException;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Caller of the handler, which carries out the {@link FailurePolicy}. Thread-safe. */
+/**
+ * Calls the application's handler for a processor, one attempt at a time. If the handler throws, it
+ * carries out the {@link FailurePolicy}. Thread-safe.
+ */
 final class HandlerInvoker implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger("io.taffrail.client.Processor");
 

@@ -3,7 +3,10 @@ package io.taffrail.client.process;
 
 import java.time.Duration;
 
-/** Result of one call of a handler. */
+/**
+ * Says what follows from one call of a processor's handler: its records are finished, they need
+ * another call, or the processor must end.
+ */
 sealed interface HandlerOutcome {
     HandlerOutcome FINISHED = new Finished();
 

@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Decisions about which records a handler gets next, and which may be committed. Pure, and for one
- * thread. Times are nanoseconds since the start of the processor.
+ * Decides which records a processor's handler gets next, and which may be committed. Times are
+ * nanoseconds since the start of the processor. Pure, and for one thread.
  *
  * @param <T> type of the tasks
  */

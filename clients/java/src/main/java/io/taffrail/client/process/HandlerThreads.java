@@ -9,8 +9,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 
 /**
- * Threads that run a processor's handlers, with their results. Used only by the {@link
- * HandlerLoop}.
+ * Runs a processor's handlers on a pool of threads, and collects their results. With a concurrency
+ * of 1, the handler runs on the caller's thread. Used only by the {@link HandlerLoop}.
  *
  * @param <T> type of the tasks
  */

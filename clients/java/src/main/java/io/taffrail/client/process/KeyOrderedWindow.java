@@ -15,8 +15,9 @@ import java.util.PriorityQueue;
 import java.util.Queue;
 
 /**
- * Records of one partition, from the oldest unfinished one on. Decides which of them may begin.
- * Pure, and for one thread.
+ * Holds a processor's records of one partition, from the oldest unfinished one on, and decides
+ * which of them may begin. Records with the same key run in order, and others may run at the same
+ * time. Pure, and for one thread.
  */
 final class KeyOrderedWindow {
     /** Limit for the records beyond the oldest unfinished one, which a crash would repeat. */

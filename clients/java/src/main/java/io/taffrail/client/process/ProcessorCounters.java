@@ -4,7 +4,10 @@ package io.taffrail.client.process;
 import io.taffrail.client.ConsumerStats;
 import java.util.concurrent.atomic.LongAdder;
 
-/** Counters of a processor. Thread-safe. */
+/**
+ * Counts a processor's processed records, failed attempts, dead letters and skipped records, for
+ * its statistics. Thread-safe.
+ */
 final class ProcessorCounters {
     final LongAdder processed = new LongAdder();
     final LongAdder failedAttempts = new LongAdder();

@@ -17,7 +17,10 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 
-/** Life of a processor: assembles its loop, runs it once, and leaves the group. Thread-safe. */
+/**
+ * Runs a processor from start to end: it assembles the {@link HandlerLoop}, runs it once, and
+ * leaves the consumer group. Thread-safe.
+ */
 public final class ProcessorLifecycle {
     /** Time that the other handlers get if one has called {@link System#exit}. */
     private static final Duration EXIT_PATIENCE = Duration.ofSeconds(1);

@@ -19,8 +19,9 @@ import java.util.function.Consumer;
 import java.util.function.LongSupplier;
 
 /**
- * Partitions of a processor from their assignment to their release. Calls the application's
- * listener when no handler of these partitions runs. Used only by the {@link HandlerLoop}.
+ * Tracks the partitions of a processor from their assignment to their release. It calls the
+ * application's listener only when no handler of these partitions runs. Used only by the {@link
+ * HandlerLoop}.
  */
 final class ProcessorPartitions {
     private final ProcessorInput input;

@@ -5,8 +5,9 @@ import io.taffrail.client.ConsumerRecord;
 import java.util.List;
 
 /**
- * Copies of keys and values, because a handler that fails may have changed them in place. For one
- * thread.
+ * Keeps copies of the keys and values that a handler gets, and restores them if it fails. The
+ * handler may have changed the arrays in place, and a retry or dead letter needs the originals. For
+ * one thread.
  */
 final class RecordBytesSnapshot {
     private final List<ConsumerRecord> records;

@@ -15,15 +15,15 @@ import java.util.function.BiConsumer;
 import java.util.function.LongSupplier;
 
 /**
- * Times at which the batches for one broker leave that are not full. They leave together, when the
- * oldest has lingered long enough. While the broker has many of them to answer, the next ones keep
- * growing: more tiny batches would only make it slower. A short linger time does not apply to the
- * first batch after a pause, which would probably gather nothing.
+ * Decides when a producer sends the batches for one broker that are not full. They are sent
+ * together, when the oldest has lingered long enough. While the broker has many of them to answer,
+ * the next ones keep growing: more tiny batches would only make it slower. A short linger time does
+ * not apply to the first batch after a pause, which would probably gather nothing.
  *
- * <p>A backlog leaves in portions, the oldest batches first. Most of the producer's buffer then
- * belongs to batches that still grow, so they become several times as large as if all left at once.
- * A batch that fills up meanwhile keeps its place too, and leaves with those behind it, so that the
- * broker forces them all with one fsync. Used only on the producer's thread.
+ * <p>A backlog is sent in portions, the oldest batches first. Most of the producer's buffer then
+ * belongs to batches that still grow, so they become several times as large as if all were sent at
+ * once. A batch that fills up meanwhile keeps its place too, and is sent with those behind it, so
+ * that the broker forces them all with one fsync. Used only on the producer's thread.
  */
 final class LingerSchedule {
     /** Unanswered batches from which others wait. With fewer, the network is the limit. */

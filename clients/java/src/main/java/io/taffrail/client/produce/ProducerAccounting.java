@@ -17,8 +17,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.function.LongSupplier;
 
 /**
- * Accounts of a producer's finished records. Frees their memory, counts them, and logs those that
- * failed. Thread-safe. It logs outside its monitor, because an appender may send records.
+ * Accounts for a producer's records once they are acknowledged or have failed: it frees their
+ * buffer memory, counts them, and logs the failures. Thread-safe. It logs outside its monitor,
+ * because a logging appender may itself send records.
  */
 final class ProducerAccounting {
     private record Kind(String topic, String reason) {}

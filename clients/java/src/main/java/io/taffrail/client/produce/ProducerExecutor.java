@@ -10,7 +10,11 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Thread of a producer. Runs tasks one at a time, in order. */
+/**
+ * Owns the single background thread of a producer, and runs tasks on it one at a time, in order.
+ * This is "the producer's thread" of the other classes. The callbacks of records run on it too, so
+ * they must not wait for the producer.
+ */
 final class ProducerExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(ProducerExecutor.class);
 

@@ -11,9 +11,9 @@ import java.util.LinkedHashSet;
 import java.util.Set;
 
 /**
- * Source of the producer's identity. All partitions share one identity until one of them needs the
- * next epoch (KIP-360). The others may keep the old epoch, because each partition fences only
- * epochs older than those it has seen. Used only on the producer's thread.
+ * Gets the producer id and epoch of an idempotent producer from the cluster. All partitions share
+ * them until one needs the next epoch (KIP-360). The others may keep the old epoch, because each
+ * partition fences only epochs older than those it has seen. Used only on the producer's thread.
  */
 final class ProducerIdSource {
     private final ClusterConnection connection;

@@ -23,8 +23,9 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * Produce stream to one broker, with a slot for each partition that is written there. Used only on
- * the producer's thread, to which callbacks from gRPC are passed on.
+ * Implements a producer's end of the Produce stream to one broker. The stream carries many
+ * partitions, each in a numbered slot. Used only on the producer's thread, to which callbacks from
+ * gRPC are passed on.
  */
 final class ProducerStream {
     /** Slot of one partition on this stream. */

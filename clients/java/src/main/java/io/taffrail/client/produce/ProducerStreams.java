@@ -10,7 +10,8 @@ import java.util.Map;
 import java.util.OptionalLong;
 
 /**
- * Produce streams, one for each broker that receives batches. Used only on the producer's thread.
+ * Keeps one {@link ProducerStream} for each broker to which a producer sends batches, and replaces
+ * those that have ended. Used only on the producer's thread.
  */
 final class ProducerStreams {
     /** Share of the buffer that a backlog of unfilled batches may have in flight: a quarter. */

@@ -7,7 +7,11 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutionException;
 
-/** Future of a record's position. */
+/**
+ * Implements the future that a producer returns for a record, and completes with the record's
+ * partition and offset. It refuses a wait on the producer's own thread, which would wait for
+ * itself.
+ */
 final class RecordFuture extends CompletableFuture<RecordMetadata> {
     private final long timestampMs;
     private final int bufferedBytes;

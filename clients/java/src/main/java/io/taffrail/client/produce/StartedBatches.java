@@ -7,9 +7,9 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Writers whose queues have begun a batch. The producer's thread hears of them together, when the
- * first has lingered, and not by a wake-up for each. It hears at once of one that comes after a
- * pause, because {@link LingerSchedule} may let that leave. Thread-safe.
+ * Tells the producer's thread which partitions have begun a new batch. To save a wake-up for each,
+ * it reports them together when the first has lingered. A batch that comes after a pause is
+ * reported at once, because {@link LingerSchedule} may send it without lingering. Thread-safe.
  */
 final class StartedBatches {
     /** The pause is this part of the linger time, so it causes at most so many more wake-ups. */

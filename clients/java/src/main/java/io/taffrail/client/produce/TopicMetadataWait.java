@@ -16,7 +16,11 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
-/** Waits of a producer's callers for the metadata of a topic. Thread-safe. */
+/**
+ * Lets the callers of a producer wait for the metadata of a topic, for at most the producer's
+ * blocking time. During an outage, a caller that may buffer its record returns without it.
+ * Thread-safe.
+ */
 final class TopicMetadataWait {
     private static final long OUTAGE_CHECK_NANOS = Duration.ofMillis(100).toNanos();
 

@@ -11,7 +11,10 @@ import io.taffrail.model.batch.RecordBatchLayout;
 import java.util.List;
 import java.util.Map;
 
-/** Refusals of records that a topic will never store, however often they are sent. */
+/**
+ * Refuses records in the producer that their topic would never store, however often they were sent:
+ * too large, without a key for a compacted topic, or for a partition that does not exist.
+ */
 final class UnstorableRecordCheck {
     private UnstorableRecordCheck() {}
 

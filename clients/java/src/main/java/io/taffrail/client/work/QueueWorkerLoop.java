@@ -28,8 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Worker of a queue, for one call of {@link #run}. Thread-safe. Its monitor guards the tasks, and
- * no other lock is taken with it.
+ * Receives the tasks of a work queue, runs the application's handler on them, and reports their
+ * outcomes, for one call of {@link #run}. Thread-safe. Its monitor guards the tasks, and no other
+ * lock is taken with it.
  */
 public final class QueueWorkerLoop implements TaskStream.Listener {
     private static final Logger LOG = LoggerFactory.getLogger(QueueWorkerLoop.class);

@@ -10,7 +10,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
-/** Running tasks of a worker, whose monitor guards them. */
+/**
+ * Tracks the tasks whose handlers are running in a queue worker, and interrupts a handler whose
+ * task is lost. The worker's monitor guards it.
+ */
 final class RunningTasks {
 
     /** Task whose handler has begun. */

@@ -10,7 +10,10 @@ import io.taffrail.client.process.FailurePolicy;
 import java.time.Duration;
 import java.util.Optional;
 
-/** Outcomes of tasks, as parts of a request. */
+/**
+ * Builds the requests with which a queue worker reports the outcome of a task: done, released, to
+ * be retried, or rejected.
+ */
 final class SettleRequests {
     private static final int MAX_ERROR_BYTES = 1_000;
     private static final long MAX_DELAY_MS = Duration.ofDays(365).toMillis();

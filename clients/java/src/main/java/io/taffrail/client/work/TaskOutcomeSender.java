@@ -18,8 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Sender of a worker's outcomes. It makes one call at a time, with all outcomes that wait, and
- * repeats it through an outage. Thread-safe.
+ * Reports the outcomes of a worker's tasks to the queue. It makes one call at a time, with all
+ * outcomes that wait, and retries it through an outage. Thread-safe.
  */
 final class TaskOutcomeSender {
     private static final Duration PAUSE = Duration.ofMillis(500);

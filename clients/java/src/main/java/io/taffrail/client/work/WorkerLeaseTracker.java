@@ -5,7 +5,11 @@ import io.taffrail.model.Clock;
 import java.util.OptionalLong;
 import java.util.concurrent.TimeUnit;
 
-/** Knowledge of a worker about its lease (Q3). The worker's monitor guards it. */
+/**
+ * Tracks whether a queue worker can still trust its lease on its tasks (Q3). It reads both the
+ * monotonic and the wall clock, because the first stops while the machine is suspended. The
+ * worker's monitor guards it.
+ */
 final class WorkerLeaseTracker {
     private static final long LENGTH_MS = 10_000;
     private static final long LENGTH_NANOS = TimeUnit.MILLISECONDS.toNanos(LENGTH_MS);

@@ -22,7 +22,10 @@ import java.util.stream.Stream;
 import org.apache.kafka.common.internals.Topic;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Steps that the requests for moves of replicas and for elections share. */
+/**
+ * Holds the steps that the handlers of Kafka's reassignment and leader election requests share:
+ * checking the permission, finding the partitions, and grouping the results by topic.
+ */
 final class KafkaReplicaAdminSteps {
     /** Limit of ReassignPartitions and of ElectLeaders. */
     static final int PARTITIONS_IN_A_CALL = 10_000;

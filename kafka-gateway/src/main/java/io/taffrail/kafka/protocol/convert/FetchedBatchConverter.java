@@ -34,8 +34,9 @@ import org.apache.kafka.common.utils.internals.ByteBufferOutputStream;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
 /**
- * Converter of fetched batches into Kafka's. Each keeps its codec, offsets and leader epoch. The
- * records are written here, because Kafka's builder copies a read-only value one byte at a time.
+ * Converts fetched record batches from Taffrail's format to Kafka's. Each keeps its codec, offsets
+ * and leader epoch. This class writes the records itself, because Kafka's builder copies a
+ * read-only value one byte at a time.
  */
 public final class FetchedBatchConverter implements GatewayFetchStream.Converter {
     private static final byte FORMAT = 2;

@@ -7,7 +7,10 @@ import org.apache.kafka.common.protocol.ByteBufferAccessor;
 import org.apache.kafka.common.record.internal.BaseRecords;
 import org.apache.kafka.common.record.internal.RecordsSend;
 
-/** Batches of one partition in several buffers, which are copied only into the response. */
+/**
+ * Presents the fetched batches of one partition, which lie in several buffers, as the records of a
+ * Kafka response. So they are copied only once, into the response.
+ */
 public record FetchedRecordBuffers(List<ByteBuffer> buffers) implements BaseRecords {
     public static final FetchedRecordBuffers NONE = new FetchedRecordBuffers(List.of());
 

@@ -9,8 +9,8 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Translator between Kafka's transactional producers and staged writers (K1). Kafka's id is ours
- * without the sign bit.
+ * Translates ids and errors between Kafka's transactional producers and the cluster's transaction
+ * writers that stand for them (K1). Kafka's producer id is the writer's id without the sign bit.
  */
 public final class KafkaTransactionTranslator {
     private KafkaTransactionTranslator() {}

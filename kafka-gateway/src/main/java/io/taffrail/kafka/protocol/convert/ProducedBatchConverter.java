@@ -25,7 +25,10 @@ import org.apache.kafka.common.record.internal.DefaultRecordBatch;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 import org.apache.kafka.common.utils.internals.ByteUtils;
 
-/** Converter of a producer's batch into exactly one batch of Taffrail, so that it stays atomic. */
+/**
+ * Checks a record batch from a Kafka producer, and converts it to Taffrail's format. The result is
+ * exactly one batch, so that the write stays atomic.
+ */
 public final class ProducedBatchConverter {
     /** A header of two bytes becomes objects of over a hundred. */
     static final int MAX_HEADERS = 10_000;

@@ -32,7 +32,10 @@ import org.apache.kafka.common.message.ConsumerProtocolSubscription;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.MessageUtil;
 
-/** Translator of the state of groups between the tools of Kafka and those of the cluster. */
+/**
+ * Translates the state of consumer groups in both directions, so that the cluster's tools can show
+ * Kafka's groups, and Kafka's tools the cluster's.
+ */
 public final class KafkaGroupTranslator {
     /** Limit of the labels that the cluster shows. */
     private static final int LABEL_CHARS = 80;

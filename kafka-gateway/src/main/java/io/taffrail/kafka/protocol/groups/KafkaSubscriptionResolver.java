@@ -29,7 +29,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 import org.apache.kafka.common.internals.Topic;
 
-/** Search for the topics of a subscription, with the member's own rights (N5). */
+/**
+ * Finds the topics that match the names and the pattern of a Kafka consumer's subscription. It asks
+ * the cluster with the member's own rights (N5), and refuses patterns that would cost too much.
+ */
 final class KafkaSubscriptionResolver {
     private static final int MAX_PATTERN_CHARS = 4_096;
     private static final int MAX_INSTRUCTIONS = 10_000;

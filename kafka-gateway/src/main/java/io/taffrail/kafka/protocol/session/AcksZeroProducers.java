@@ -6,8 +6,9 @@ import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Knowledge of producers with acks=0. kafka-go notices a closed connection only after it has lost a
- * batch there. Thread-safe.
+ * Remembers whether producers with acks=0 have written recently, so that the gateway can wait until
+ * they have learned of other brokers. Just closing their connections would lose records: kafka-go
+ * notices a closed connection only after it has lost a batch there. Thread-safe.
  */
 public final class AcksZeroProducers {
     /** kafka-go asks for the leaders at least every 6 s. */

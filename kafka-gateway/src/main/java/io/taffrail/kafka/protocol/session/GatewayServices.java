@@ -14,7 +14,8 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Parts of a gateway that all its connections use.
+ * Bundles the parts of a Kafka gateway that all its connections share, such as the group
+ * coordinator, the memory budgets and the metrics.
  *
  * @param brokers empty in a node, where {@code channels} has all calls
  * @param channels returns the channel for the records of a client

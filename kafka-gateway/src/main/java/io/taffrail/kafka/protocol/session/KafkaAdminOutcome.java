@@ -12,7 +12,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Result of one item of an administrative request. Its message is null for a success. */
+/**
+ * Holds the Kafka error code and message for one item of an administrative request. The message is
+ * null for a success.
+ */
 public record KafkaAdminOutcome(Errors error, String message) {
     public static final KafkaAdminOutcome DONE = new KafkaAdminOutcome(Errors.NONE, null);
 

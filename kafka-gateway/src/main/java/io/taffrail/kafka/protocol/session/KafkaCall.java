@@ -41,8 +41,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Request in progress. Parses it, runs its handler and encodes the response. For the connection's
- * thread.
+ * Represents one Kafka request in progress. It parses the request, runs its handler and encodes the
+ * response. For the connection's thread.
  */
 public final class KafkaCall
         implements KafkaRequestProcessor.Exchange, KafkaRequestProcessor.Response {

@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Log of the refusals for which Kafka has no fitting error. Clients retry most of them in silence,
- * so nothing else names the cause. Thread-safe.
+ * Logs the cluster's refusals for which Kafka has no fitting error code. Clients retry most of them
+ * silently, so nothing else would name the cause. Thread-safe.
  */
 public final class KafkaRefusalLog {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaRefusalLog.class);

@@ -27,8 +27,8 @@ import java.util.Set;
 import org.apache.kafka.common.protocol.ApiKeys;
 
 /**
- * State of one connection: its identity and its streams to the cluster. For the connection's
- * thread.
+ * Holds the state that one Kafka connection keeps between requests: the client's authenticated
+ * identity, and its Produce and Fetch streams to the cluster. For the connection's thread.
  */
 public final class KafkaSession implements KafkaRequestProcessor {
     /** Enough for a token. */

@@ -9,8 +9,8 @@ import org.apache.kafka.common.message.ProduceRequestData.TopicProduceData;
 import org.apache.kafka.common.record.internal.MemoryRecords;
 
 /**
- * Predicts when a producer without idempotence will send a request again. Storing the first copy
- * after that time would store its records twice.
+ * Predicts when a Kafka producer without idempotence will time out and send a Produce request
+ * again. Storing the first copy after that time would store its records twice.
  */
 final class ProduceRetryDeadline {
     /** Position of the producer id in a batch of Kafka's format 2. */

@@ -9,8 +9,8 @@ import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Readable;
 
 /**
- * Advertised request, with the versions that are tested. Versions that name topics only by their
- * ids are left out.
+ * Describes one Kafka request type that the gateway advertises: the versions that are tested, its
+ * parser and its handler. Versions that name topics only by their ids are left out.
  */
 public record SupportedKafkaApi<Q extends ApiMessage>(
         ApiKeys key,
