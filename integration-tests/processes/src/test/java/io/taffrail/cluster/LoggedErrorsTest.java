@@ -18,7 +18,7 @@ class LoggedErrorsTest {
                 """
                 2026-01-01T09:00:00.000Z ERROR i.t.b.c.ConsumeStream: too early
                 2026-01-01T11:00:00.000Z ERROR o.a.r.s.RaftServer$Division: stopping
-                2026-01-01T11:00:01.000Z WARN  i.t.c.MemberUpkeep: no leader
+                2026-01-01T11:00:01.000Z WARN  i.t.c.QuorumMemberMonitor: no leader
                 2026-01-01T11:00:02.000Z ERROR i.t.b.c.ConsumeStream: a bug
                 \tjava.lang.IllegalStateException
                 """);

@@ -50,11 +50,12 @@ class RefusalsWithoutReasonTest {
             Map.of(
                     "AddresseeCheck.java", 2L, // Raft's messages
                     "AlterPartitionDecision.java", 3L, // proposals of leaders
-                    "Failures.java", 1L, // malformed requests, which brokers do not send
+                    "BrokerSessionStream.java", 1L,
+                    "ControllerCallErrors.java", 1L, // malformed requests, never from brokers
+                    "GroupAndQueueLoader.java", 1L, // its caller adds a reason
                     "MetadataFeed.java", 1L,
                     "RegisterDecision.java", 2L,
-                    "RegistrationChecks.java", 3L,
-                    "SessionStream.java", 1L);
+                    "RegistrationChecks.java", 3L);
 
     @Test
     void onlyNodesGetRefusalsWithoutAReason() throws IOException {
