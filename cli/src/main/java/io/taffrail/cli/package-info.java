@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The {@code taffrail} command. Data goes to stdout, messages to stderr. Exit codes: 0 success, 1
- * failure, 2 invalid arguments.
+ * This package has the {@code taffrail} command itself, and what its subcommands share: common
+ * options, output, errors, logging and completion. It loads only the subcommand that is named. Data
+ * goes to stdout, and messages go to stderr. The exit code is 0 for success, 1 for a failure and 2
+ * for invalid arguments.
  */
 package io.taffrail.cli;

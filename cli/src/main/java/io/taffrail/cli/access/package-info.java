@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Commands for access rules and quotas. */
+/** This package has the commands for users, access rules (ACLs) and quotas. */
 package io.taffrail.cli.access;

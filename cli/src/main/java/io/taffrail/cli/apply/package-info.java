@@ -1,3 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** The command {@code apply}: topics, rules and quotas from a file. */
+/**
+ * This package has {@code taffrail apply}, which reads topics, queues, users, rules and quotas from
+ * a file, decides how the cluster differs, and makes the changes.
+ */
 package io.taffrail.cli.apply;

@@ -1,4 +1,6 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
- * Commands for the recovery points of a whole cluster: {@code backup}, and {@code cluster restore}.
+ * This package has {@code taffrail backup} and {@code taffrail cluster restore}, which list, take,
+ * verify, delete and restore recovery points.
  */
 package io.taffrail.cli.backup;

@@ -1,3 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code taffrail bench}: measures the speed of a cluster through the Java client. */
+/**
+ * This package has {@code taffrail bench}, which measures the speed of a cluster through the Java
+ * client.
+ */
 package io.taffrail.cli.bench;

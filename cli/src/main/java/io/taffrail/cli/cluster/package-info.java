@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * {@code taffrail cluster} and {@code taffrail broker}: show the cluster, its health and its
- * brokers.
+ * This package has {@code taffrail cluster} and {@code taffrail broker}, which show the cluster,
+ * its health and its brokers. Their subcommands that move replicas are in {@code cli.reassign}.
  */
 package io.taffrail.cli.cluster;

@@ -1,3 +1,3 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Start of the web console. */
+/** This package has the command that starts the web console. */
 package io.taffrail.cli.console;

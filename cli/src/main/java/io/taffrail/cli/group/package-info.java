@@ -1,3 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code taffrail group}: commands for consumer groups. */
+/**
+ * This package has {@code taffrail group}, which lists, describes, resets and deletes consumer
+ * groups.
+ */
 package io.taffrail.cli.group;

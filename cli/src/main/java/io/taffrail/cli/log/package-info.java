@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * {@code taffrail log}: commands for a log on disk, without a server. They use only the files,
- * through {@code log-store}.
+ * This package has {@code taffrail log}, which reads, verifies and appends to a log on disk. It
+ * needs no server, and uses only the files, through {@code log-store}.
  */
 package io.taffrail.cli.log;

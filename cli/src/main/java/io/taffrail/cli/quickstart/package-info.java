@@ -1,3 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code taffrail quickstart}: a demonstration on a temporary cluster. */
+/**
+ * This package has {@code taffrail quickstart}, which gives a demonstration on a temporary cluster.
+ */
 package io.taffrail.cli.quickstart;

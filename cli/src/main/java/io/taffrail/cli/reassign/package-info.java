@@ -1,3 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Commands that change which brokers store and lead partitions, and that show the progress. */
+/**
+ * This package has the commands that change which brokers store and lead partitions, and that show
+ * their progress.
+ */
 package io.taffrail.cli.reassign;

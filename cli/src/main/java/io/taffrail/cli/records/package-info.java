@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * {@code taffrail produce} and {@code taffrail consume}: turn lines into records, and records into
- * lines.
+ * This package has {@code taffrail produce} and {@code taffrail consume}, which turn lines into
+ * records, and records into lines.
  */
 package io.taffrail.cli.records;

@@ -1,3 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Commands that recover a cluster from the data directories of stopped nodes. */
+/**
+ * This package has the commands that recover a cluster from the data directories of stopped nodes.
+ */
 package io.taffrail.cli.recovery;

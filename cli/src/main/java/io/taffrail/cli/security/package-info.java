@@ -1,3 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Commands that create and renew the certificates of a cluster, without a server. */
+/**
+ * This package has the commands that create and renew a secured cluster's CA, certificates and
+ * configuration files. They need no server.
+ */
 package io.taffrail.cli.security;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * {@code taffrail tier}: commands for the topics in an object store, without a cluster. They work
- * through {@code tier-store}.
+ * This package has {@code taffrail tier}, which lists, verifies and removes the topics in an object
+ * store. It needs no cluster, and works through {@code tier-store}.
  */
 package io.taffrail.cli.tier;

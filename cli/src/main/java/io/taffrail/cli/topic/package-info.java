@@ -1,3 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code taffrail topic}: commands for topics, their settings, partitions and offsets. */
+/**
+ * This package has {@code taffrail topic}, with the commands for topics and their settings,
+ * partitions and offsets.
+ */
 package io.taffrail.cli.topic;

@@ -1,3 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** {@code taffrail transaction}: commands for transactions and their writers. */
+/**
+ * This package has {@code taffrail transaction}, which lists, describes and aborts transactions.
+ */
 package io.taffrail.cli.transaction;

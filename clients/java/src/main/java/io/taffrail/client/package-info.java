@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Java client for Taffrail: producer, consumer and administration. Start with {@link
+ * This is the Java client for Taffrail: producer, consumer and administration. Start with {@link
  * io.taffrail.client.TaffrailClient}:
  *
  * <pre>{@code

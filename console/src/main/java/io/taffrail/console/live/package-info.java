@@ -1,3 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Figures of the cluster that all tabs of one identity share, and the sessions that own them. */
+/**
+ * This package keeps the sessions of the console, and the answers of the cluster that all tabs of
+ * one identity share ({@code CachedAdminQuery}). It also computes rates and trends from them.
+ */
 package io.taffrail.console.live;

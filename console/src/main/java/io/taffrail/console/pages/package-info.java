@@ -1,3 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Handlers of the pages and forms. Their templates are in {@code src/main/jte}. */
+/**
+ * This package handles the console's pages and forms. Their templates are in {@code src/main/jte}.
+ */
 package io.taffrail.console.pages;

@@ -1,3 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reading, searching and showing records in bounded memory. */
+/**
+ * This package searches, tails and shows records in bounded memory. It also works out what a change
+ * would destroy ({@code LossWarnings}, {@code RetentionLossForecast}), for the pages and for the
+ * command line.
+ */
 package io.taffrail.console.records;

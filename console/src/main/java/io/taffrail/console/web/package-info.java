@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * HTTP: requests, their checks, event streams, static files and TLS. Knows nothing of the cluster.
+ * This package serves HTTP for the console: the checks of Host and Origin, proxies, limits for
+ * visitors, event streams, static files and TLS. It knows nothing of the cluster.
  */
 package io.taffrail.console.web;

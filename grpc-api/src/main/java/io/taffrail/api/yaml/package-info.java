@@ -1,3 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Reading of YAML files, as nodes and clients share it. Needs SnakeYAML on the class path. */
+/**
+ * This package reads YAML files for nodes, clients and the command line. It needs SnakeYAML on the
+ * class path.
+ */
 package io.taffrail.api.yaml;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Pure decisions about Kafka's classic groups. Time and ids are parameters, and answers go to
- * callbacks.
+ * This package decides the rebalances of Kafka's groups, in the classic protocol ({@code
+ * ClassicGroup}) and in the newer one ({@code ConsumerGroup}). It is pure: time and ids are
+ * parameters, and answers go to callbacks.
  */
 package io.taffrail.kafka.group;

@@ -1,3 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Shares of the heap for everything that clients can make grow. */
+/**
+ * This package divides the gateway's heap into budgets for everything that clients can make grow.
+ */
 package io.taffrail.kafka.memory;

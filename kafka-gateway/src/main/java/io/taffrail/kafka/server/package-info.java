@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Connections of Kafka's clients: frames, their order, memory and timeouts. Nothing here parses a
- * request.
+ * This package owns the connections of Kafka's clients: their frames, the order of responses,
+ * memory and timeouts. A connection and its gRPC streams belong to one event loop. Nothing here
+ * parses a request.
  */
 package io.taffrail.kafka.server;

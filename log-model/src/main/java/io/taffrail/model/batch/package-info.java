@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Byte layout of record batches, and the code that checks, reads, writes and compacts them. Clients
- * see a batch as the protobuf message {@code RecordBatch}. The same bytes are stored, replicated
- * and served as one <em>entry</em>: field 15 of the message that contains it. Every header field is
- * present at a fixed position, even if it is zero. So a header is read with a few loads, and every
- * protobuf library can parse the entry. All numbers are little-endian.
+ * This package has the byte layout of record batches, and the code that checks, reads, writes and
+ * compacts them. Clients see a batch as the protobuf message {@code RecordBatch}. The same bytes
+ * are stored, replicated and served as one <em>entry</em>: field 15 of the message that contains
+ * it. Every header field is present at a fixed position, even if it is zero. So a header is read
+ * with a few loads, and every protobuf library can parse the entry. All numbers are little-endian.
  *
  * <pre>
  *   at  bytes       what

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Metadata of tiered topics: their places in the store, and one pointer for each partition. The
- * rules S1 to S16 are in {@code docs/internals/tier-rules.md}.
+ * This package defines the metadata of tiered topics and backups: where a topic lies in the object
+ * store, the pointer to each partition's manifest, and the recovery points. The rules are in {@code
+ * docs/internals/tier-rules.md} and {@code docs/internals/backup-rules.md}.
  */
 package io.taffrail.model.tier;

@@ -1,8 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Parts of compaction (P22) that do not depend on the state of a log: superseded records, the ages
- * of tombstones, the choice of segments to write, and the replacement of segments by rewritten
- * ones.
+ * This package has the parts of compaction (P22) that do not depend on the state of a log:
+ * superseded records, the ages of tombstones, the choice of segments to write, and their
+ * replacement. The other parts are in {@code logstore}. Compaction works like this:
+ *
+ * <ol>
+ *   <li>The broker visits the logs on one thread. {@code CompactionSchedule} decides whether a
+ *       log's new segments are worth a pass.
+ *   <li>{@code CompactionKeyScan} reads their keys. {@code CompactionPass} then reads the whole log
+ *       through a {@code CompactionFilter}, and {@code RewritePlan} chooses the segments to write.
+ *   <li>Each {@code CompactedCopy} is written without the log's lock. Only the {@code
+ *       CompactionSwap} holds it.
+ *   <li>When every replica has done the same, the tombstones begin to age ({@code TombstoneAges}).
+ *       A later pass over their segments removes them.
+ * </ol>
  *
  * <p>Segments are replaced in steps, so that a crash does no harm:
  *

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * File system of the store: an interface, its {@code java.nio} implementation, and the rules of
- * durability. {@code test-support} has a simulated disk that loses, tears and flips data that was
- * not forced.
+ * This package has the file system of the store: an interface, its {@code java.nio} implementation,
+ * and the rules of durability. {@code integration-tests/support} has a simulated disk that loses,
+ * tears and flips data that was not forced.
  *
  * <p>The store assumes this of a disk and its file system, and nothing more:
  *

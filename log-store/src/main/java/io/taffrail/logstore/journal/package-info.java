@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Journal of a data directory (P25): one fsync makes the small appends of all logs durable. Appends
- * still go to their segments, and only segments are read and replicated. The journal holds copies,
- * which only the replay after a crash reads.
+ * This package keeps the journal of a data directory (P25): one fsync makes the small appends of
+ * all logs durable. Appends still go to their segments, and only segments are read and replicated.
+ * The journal holds copies, which only the replay after a crash reads.
  *
  * <p>This is what a crash leaves at each kind of write:
  *

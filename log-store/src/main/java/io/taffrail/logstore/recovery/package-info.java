@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Recovery: opens a log after a clean stop or a crash, and reports what it found. {@link
+ * This package opens a log after a clean stop or a crash, and reports what it found. {@link
  * io.taffrail.logstore.files} lists what is assumed of disks. This is what a crash leaves at each
  * kind of write:
  *

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Recovery points in a store: their keys, checked reads and writes, the choice of one, and the
- * search for holes. {@code docs/internals/backup-rules.md} has the rules.
+ * This package keeps recovery points in a store: their keys, checked reads and writes, the choice
+ * of one, and the search for holes. {@code docs/internals/backup-rules.md} has the rules.
  */
 package io.taffrail.tier.backup;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Names and layouts of the objects in a store. The messages are in {@code tier_objects.proto}.
+ * This package defines the names and layouts of the objects in a store. The messages are in {@code
+ * tier_objects.proto}.
  *
  * <pre>
  * stores/STORE                                      proof that this is the cluster's store (S13)

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Changes that leaders make in a store: data objects, manifests and deletions. None of them counts
- * before the controllers have committed its manifest (S2).
+ * This package makes a leader's changes in a store: data objects, manifests and deletions. None of
+ * them counts before the controllers have committed its manifest (S2).
  */
 package io.taffrail.tier.write;

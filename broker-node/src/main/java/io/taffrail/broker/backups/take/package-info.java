@@ -1,11 +1,9 @@
+// SPDX-License-Identifier: Apache-2.0
 /**
- * Recovery points of the whole cluster, and the fetching of their records after a restore. The
- * rules B1 to B20 are in {@code docs/internals/backup-rules.md}.
- *
- * <p>One broker takes the points: {@link io.taffrail.broker.backups.take.BackupRunner} decides
- * when, and {@link io.taffrail.broker.backups.take.RecoveryPointAttempt} takes one. It calls the
- * {@link io.taffrail.broker.backups.take.BackupMethods} of all leaders, which copy their logs as
- * {@link io.taffrail.broker.backups.take.BackupPlan} decides. {@link
- * io.taffrail.broker.backups.restore.LogRestoreScheduler} is the way back.
+ * This package takes recovery points of the whole cluster, and deletes those that have expired. One
+ * broker directs the work: {@code BackupRunner} decides when, and {@code RecoveryPointAttempt}
+ * takes one point. It calls the {@code BackupMethods} of all leaders, which copy their logs as
+ * {@code BackupPlan} decides. {@code TopicSeals} stops the commits of a topic before the last point
+ * that precedes its deletion.
  */
 package io.taffrail.broker.backups.take;

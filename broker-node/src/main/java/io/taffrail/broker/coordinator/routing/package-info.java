@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Methods of GroupService, and the figures of groups for metrics. This package finds the
- * coordinator of a group, on this broker or another one, and carries requests and answers between
- * it and the clients.
+ * This package finds the coordinator of a group or a transactional producer, on this broker or on
+ * another one, and carries requests, streams and answers between it and the broker that serves the
+ * client. {@code GroupRouter} is the entry, and {@code CoordinatorMethods} receives what other
+ * brokers forward.
  */
 package io.taffrail.broker.coordinator.routing;

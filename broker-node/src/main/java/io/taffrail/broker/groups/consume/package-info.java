@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Consume: the broker reads partitions for a client, as a member of a group or for a whole topic.
- * It joins the group through {@code broker.coordinator}, and reads the partitions through the slots
- * of {@code broker.fetch}. Rules C1 to C7 are in docs/internals/consume.md.
+ * This package serves Consume, in which the broker reads partitions for a client, as a member of a
+ * group or for a whole topic. All client packages but Java's use it. {@code ConsumeStream} joins
+ * the group through {@code coordinator.routing}, and reads through the slots of {@code
+ * records.fetch}. The rules are in {@code docs/internals/consume.md}.
  */
 package io.taffrail.broker.groups.consume;

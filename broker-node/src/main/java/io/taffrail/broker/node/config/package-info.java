@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Configuration of a node: a table of keys, the sources of their values, and the immutable records
- * built from them. All errors are reported together, and the process does not start.
+ * This package reads the configuration of a node. It has the table of all keys ({@code
+ * ConfigTable}), the sources of their values, and the immutable records that are built from them.
+ * All errors are reported together, and then the process does not start. The settings of topics are
+ * in {@code model.config}.
  */
 package io.taffrail.broker.node.config;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * QueueService, and the effects of the decisions in {@link io.taffrail.broker.task}: writes to the
- * coordinator's log, reads of records, and appends of dead letters. The rules are in {@code
- * docs/internals/queue-rules.md}.
+ * This package serves QueueService, and carries out what {@code queues.decide} decides: it writes
+ * the coordinator's log, reads the records of tasks, and appends dead letters. {@code
+ * QueueRequestChecks} validates requests and fills in the defaults of settings, and {@code
+ * QueueRecords} encodes what is stored.
  */
 package io.taffrail.broker.queues.service;

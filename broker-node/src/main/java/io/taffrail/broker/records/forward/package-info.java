@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Forwarding of requests to the brokers that lead the partitions. Responses take the same way back.
- * A request is forwarded at most once. Batches are forwarded as the bytes that the client sent.
+ * This package forwards requests to the brokers that lead their partitions or coordinate their
+ * groups, and brings the responses back. A request is forwarded at most once, and batches travel as
+ * the bytes that the client sent. {@code ItemsByLeader} splits a request about many partitions into
+ * one for each leader.
  *
  * <p>A forwarded request always contains the topic's id, the newest leader epoch that this broker
  * knows, and {@code ROUTING_DIRECT_ONLY}, so that a broker which is not the leader refuses it. This

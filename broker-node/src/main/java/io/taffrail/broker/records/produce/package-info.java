@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Writing to logs: Produce, Append and InitProducer of LogService.
+ * This package serves the writes of LogService: Produce, Append and InitProducer. It checks
+ * requests, hands out producer ids, and passes batches to the leader, here or through {@code
+ * records.forward}.
  *
  * <p>A Produce call is a {@code ProduceStreamHandler} with a {@code ProduceSlot} for each
  * partition. Append and InitProducer are unary calls. The state of a stream belongs to its {@link

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Data directory: its identity, what a broker must remember from one start to the next, and its
- * logs.
+ * This package owns the data directory: its identity, lock and format, what a broker must remember
+ * from one start to the next, and the logs that it has set aside.
  *
  * <p>What a crash leaves, for each kind of write:
  *

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Calls to the leaders of partitions about the shares of transactions: check them, append their
- * markers, list the open ones.
+ * This package calls the leaders of partitions about a transaction's records there: to check them,
+ * to append their marker, and to list the transactions that are open. The protobuf messages call
+ * such a part of a transaction a share.
  */
 package io.taffrail.broker.transactions.parts;

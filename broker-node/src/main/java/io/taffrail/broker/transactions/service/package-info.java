@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * TransactionService, and the questions of leaders about their open transactions. The decisions are
- * in {@code broker.group}. Rules T1 to T13 are in {@code docs/internals/transaction-rules.md}.
+ * This package serves TransactionService to producers, Kafka gateways and operators. It also asks
+ * the coordinators for the outcomes of the transactions that are open in the partitions that this
+ * broker leads ({@code OpenTransactionResolver}).
  */
 package io.taffrail.broker.transactions.service;

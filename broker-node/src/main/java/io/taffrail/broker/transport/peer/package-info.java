@@ -1,3 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Connections to the other nodes of the cluster. */
+/**
+ * This package opens and keeps the connections to the other nodes of the cluster, and adapts the
+ * futures of gRPC's calls.
+ */
 package io.taffrail.broker.transport.peer;

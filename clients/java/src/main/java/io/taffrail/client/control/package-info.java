@@ -1,3 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Admin calls over gRPC, and the conversion of their answers. Internal. */
+/**
+ * This package makes the calls of {@code Admin} over gRPC, and converts their answers. The package
+ * is internal.
+ */
 package io.taffrail.client.control;

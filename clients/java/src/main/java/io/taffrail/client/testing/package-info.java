@@ -1,3 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Support for the tests of applications. Needs JUnit 5, which the application brings. */
+/**
+ * This package starts a node for the tests of applications ({@code TaffrailNode}). It needs JUnit
+ * 5, which the application brings.
+ */
 package io.taffrail.client.testing;

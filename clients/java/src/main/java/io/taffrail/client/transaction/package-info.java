@@ -1,3 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-/** Internal: the transactional producer, on the producer and the group consumer. */
+/**
+ * This package implements the transactional producer, on top of the producer and the group
+ * consumer. The package is internal.
+ */
 package io.taffrail.client.transaction;
