@@ -34,19 +34,14 @@ import io.taffrail.model.LogError;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
-import java.util.TreeSet;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
 import java.util.concurrent.Executor;
 import java.util.function.Predicate;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -57,22 +52,33 @@ import java.util.stream.Stream;
         packages = "io.taffrail",
         importOptions = {DoNotIncludeTests.class, ArchitectureTest.WithoutGeneratedCode.class})
 class ArchitectureTest {
-    private static final Path PAGE = Path.of("../../ARCHITECTURE.md");
-    private static final Pattern PACKAGE_LINE =
-            Pattern.compile("(?m)^  ([a-z]+)([a-z.]*(?:, \\.[a-z]+)*)  ");
+    private static final Path ROOT = Path.of("../..");
+    private static final String BROKER = "io.taffrail.broker";
+    private static final int MAX_ROOMS = 14;
 
-    /** Packages of the product, without the top package of each module and the output of jte. */
-    private static final Pattern INSIDE_A_MODULE =
-            Pattern.compile(
-                    "io\\.taffrail\\.(?!testsupport|cluster|node|benchmark|console\\.templates)"
-                            + "\\w+\\..+");
+    private static final List<String> PRODUCT_MODULES =
+            List.of(
+                    "log-model",
+                    "log-store",
+                    "tier-store",
+                    "grpc-api",
+                    "ratis-controller",
+                    "broker-node",
+                    "clients/java",
+                    "console",
+                    "kafka-gateway",
+                    "cli");
 
-    /** Leaves out the stubs. They are half of all bytecode, and import only protobuf and gRPC. */
+    /**
+     * Leaves out the stubs, which are half of all bytecode and import only protobuf and gRPC. Also
+     * leaves out the empty class that Maven writes for a package comment.
+     */
     static final class WithoutGeneratedCode implements ImportOption {
         @Override
         public boolean includes(Location location) {
             return !location.contains("/io/taffrail/api/v1/")
-                    && !location.contains("/io/taffrail/api/internal/");
+                    && !location.contains("/io/taffrail/api/internal/")
+                    && !location.contains("package-info");
         }
     }
 
@@ -252,39 +258,51 @@ class ArchitectureTest {
     }
 
     @ArchTest
-    static void thePageNamesEveryPackage(JavaClasses classes) throws IOException {
-        Set<String> packages =
-                classes.stream()
-                        .map(JavaClass::getPackageName)
-                        .filter(INSIDE_A_MODULE.asMatchPredicate())
-                        .collect(Collectors.toCollection(TreeSet::new));
-        assertThat(packages).isNotEmpty();
-        assertThat(packagesIn(Files.readString(PAGE))).containsAll(packages);
+    static void everyPackageOnAFloorExists(JavaClasses classes) {
+        assertThat(packagesOf(floor -> true)).allMatch(classes::containPackage);
     }
 
     @ArchTest
-    static void thePageListsThePackagesOfTheBrokerByFloor(JavaClasses classes) throws IOException {
-        String page = Files.readString(PAGE);
-        for (Floor floor : Floor.values()) {
-            Matcher lines = Pattern.compile("(?im)^" + floor + "\\n(  .*\\n)+").matcher(page);
-            assertThat(lines.find()).as("the page has the floor %s", floor).isTrue();
-            assertThat(packagesIn(lines.group()))
-                    .containsExactlyInAnyOrderElementsOf(floor.packages())
-                    .allMatch(classes::containPackage);
+    static void thePageNamesEveryPackageOfTheBroker(JavaClasses classes) throws IOException {
+        List<String> names = packagesBelowTheBroker(classes).map(name -> "`" + name + "`").toList();
+        assertThat(names).isNotEmpty();
+        String page = Files.readString(ROOT.resolve("ARCHITECTURE.md"));
+        assertThat(names).filteredOn(name -> !page.contains(name)).isEmpty();
+    }
+
+    @ArchTest
+    static void theBrokerHasFewRooms(JavaClasses classes) {
+        assertThat(packagesBelowTheBroker(classes).map(name -> name.split("\\.", 2)[0]).distinct())
+                .as("packages directly below the broker; add to the room of the feature instead")
+                .hasSizeBetween(1, MAX_ROOMS);
+    }
+
+    /** Reads the sources, because javac writes no class for a package comment. */
+    @ArchTest
+    static void everyPackageOfTheProductHasAComment(JavaClasses unused) throws IOException {
+        for (String module : PRODUCT_MODULES) {
+            Path sources = ROOT.resolve(module).resolve("src/main/java/io/taffrail");
+            try (Stream<Path> paths = Files.walk(sources)) {
+                // Git leaves empty folders behind, so a package is a folder with a source file.
+                assertThat(
+                                paths.filter(path -> path.toString().endsWith(".java"))
+                                        .map(Path::getParent)
+                                        .distinct())
+                        .as("packages of %s without a package-info.java", module)
+                        .isNotEmpty()
+                        .filteredOn(folder -> !Files.exists(folder.resolve("package-info.java")))
+                        .isEmpty();
+            }
         }
     }
 
-    /** Returns the packages at the start of indented lines. "cli.top, .console" names two. */
-    private static List<String> packagesIn(String text) {
-        List<String> packages = new ArrayList<>();
-        Matcher line = PACKAGE_LINE.matcher(text);
-        while (line.find()) {
-            String module = "io.taffrail." + line.group(1);
-            for (String rest : line.group(2).split(", ", -1)) {
-                packages.add(module + rest);
-            }
-        }
-        return packages;
+    /** Returns the names without the broker's prefix, such as "groups.decide". */
+    private static Stream<String> packagesBelowTheBroker(JavaClasses classes) {
+        return classes.stream()
+                .map(JavaClass::getPackageName)
+                .filter(name -> name.startsWith(BROKER + "."))
+                .map(name -> name.substring(BROKER.length() + 1))
+                .distinct();
     }
 
     @ArchTest
@@ -377,7 +395,7 @@ class ArchitectureTest {
             noClasses()
                     .that()
                     .haveNameMatching(
-                            ".*client\\.process\\.(\\w*Schedule|KeyOrder|FailurePolicy).*")
+                            ".*client\\.process\\.(\\w*Schedule|KeyOrderedWindow|FailurePolicy).*")
                     .should()
                     .dependOnClassesThat(
                             resideInAPackage("java.util.concurrent..")
@@ -512,7 +530,7 @@ class ArchitectureTest {
                     .that()
                     .doNotBelongToAnyOf(Futures.class)
                     .and()
-                    .doNotHaveSimpleName("Attempts") // looks for the wrapper itself
+                    .doNotHaveSimpleName("HandlerInvoker") // looks for the wrapper itself
                     .should(
                             ArchCondition.from(
                                     DescribedPredicate.describe(
