@@ -48,7 +48,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 
-/** AdminService. Every method has a handler in a class of this package. */
+/** AdminService. Every method has a handler in a subpackage or in {@code backups.restore}. */
 public final class AdminMethods {
     private final TopicChangeMethods changes;
     private final TopicDeletion topicDeletion;

@@ -10,7 +10,7 @@ import java.util.Optional;
 
 /**
  * Decides whether an empty cluster may be about to get the users and access rules of a lost cluster
- * from a backup (B17). The lost cluster's applications still connect, and Kafka's clients take a
+ * from a backup (B25). The lost cluster's applications still connect, and Kafka's clients take a
  * refusal for final. So they get an error that they retry. Pure.
  *
  * @param takesBackups whether this node has {@code backup.interval.ms}

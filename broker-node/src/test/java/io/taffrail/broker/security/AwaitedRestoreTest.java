@@ -20,7 +20,7 @@ import java.util.OptionalLong;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
 
-/** Tests that a client gets no final refusal for what a restore has yet to create (B17). */
+/** Tests that a client gets no final refusal for what a restore has yet to create (B25). */
 class AwaitedRestoreTest {
     private static final AwaitedRestore WITH_BACKUPS = new AwaitedRestore(true);
     private static final MetadataChange BEGUN = origin(OptionalLong.empty());

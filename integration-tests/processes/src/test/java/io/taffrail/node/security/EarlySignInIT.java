@@ -26,7 +26,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A node that cannot know its users yet gives errors that clients retry (U7, B17). */
+/** A node that cannot know its users yet gives errors that clients retry (U7, B25). */
 @Tag("processes")
 class EarlySignInIT {
     @TempDir private Path folder;

@@ -40,7 +40,7 @@ import java.util.Set;
 
 /**
  * Checks the invariants of tiered storage, from outside of all nodes. The numbers in its messages
- * are those of docs/internals/testing.md. Reports only the first violation.
+ * are those of docs/internals/tier-rules.md. Reports only the first violation.
  */
 final class TierInvariants implements SimBucket.Listener {
     private record Key(TopicId topicId, int partition) {}

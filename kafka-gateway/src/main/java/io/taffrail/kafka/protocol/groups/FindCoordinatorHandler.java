@@ -79,7 +79,7 @@ public final class FindCoordinatorHandler {
                                         .thenApply(topology -> coordinatorOf(group, topology))));
     }
 
-    /** Leaves the refusal to the broker, whose rules may still await a restore (B17). */
+    /** Leaves the refusal to the broker, whose rules may still await a restore (B25). */
     private static CompletableFuture<?> requireRightToWriter(GatewayCaller caller, String id) {
         return GatewayAccessCalls.has(
                         caller, Permission.onGroup(Operation.DESCRIBE, id).forTransactions())
