@@ -122,11 +122,7 @@ public final class ConsumerGroup implements KafkaGroupMembership {
         recent.note(nowMs, beat.sender().principal(), member.profile().subscription(), topics);
         computeTarget(nowMs);
         boolean isNews =
-                reconcile(nowMs, member, beat)
-                        || beat.epoch() != member.epoch
-                        || beat.isFull()
-                        || member.isRestored;
-        member.isRestored = false;
+                reconcile(nowMs, member, beat) || beat.epoch() != member.epoch || beat.isFull();
         return new GroupHeartbeat.Answer(
                 KafkaGroupError.NONE,
                 member.epoch,
@@ -268,7 +264,9 @@ public final class ConsumerGroup implements KafkaGroupMembership {
         boolean changes = member.assigned.retainAll(member.target);
         if (mayOwnRevoked(member, beat)) {
             member.revocationEndMs = nowMs + member.profile().rebalanceTimeoutMs();
-            revision++;
+            // A successor without this revocation would assign the partition again. The member's
+            // late report could then free it for another, while the member takes it back (N2).
+            member.revision = ++revision;
             return true;
         }
         if (!changes && mayKeepEpoch(nowMs, member)) {
@@ -404,7 +402,6 @@ public final class ConsumerGroup implements KafkaGroupMembership {
             member.describe(each.profile(), each.topics());
             member.epoch = each.epoch();
             member.previousEpoch = each.previousEpoch();
-            member.isRestored = true;
             member.held.putAll(each.held());
             member.assigned.addAll(each.assigned());
             member.target.addAll(each.assigned());

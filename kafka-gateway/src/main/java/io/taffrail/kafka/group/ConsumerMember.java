@@ -18,11 +18,8 @@ final class ConsumerMember {
     long sessionEndMs;
     long revocationEndMs;
 
-    /** Revision of the group that last changed its subscription, epoch or held partitions (N2). */
+    /** Revision of the group that last changed its subscription, epoch or partitions (N2). */
     long revision;
-
-    /** Whether it may have obeyed a revocation that the former coordinator had not stored (N2). */
-    boolean isRestored;
 
     private ConsumerMemberProfile profile = ConsumerMemberProfile.NONE;
     private List<KafkaTopicSubscription.Topic> topics = List.of();

@@ -21,7 +21,6 @@ class ConsumerGroupTest {
     private final Map<String, Set<Integer>> owned = new TreeMap<>();
     private ConsumerGroup group = new ConsumerGroup();
     private int partitions = 2;
-    private boolean sendsAllFields = true;
     private long nowMs = -1_000_000; // a monotonic clock may be negative
 
     /** Members whose names begin with "static" share an instance id. */
@@ -38,7 +37,7 @@ class ConsumerGroupTest {
                         "client",
                         "host:1",
                         Optional.empty(),
-                        Optional.of(10_000).filter(_ -> sendsAllFields),
+                        Optional.of(10_000),
                         Optional.of(List.of("t")),
                         Optional.empty(),
                         Optional.empty(),
@@ -241,21 +240,33 @@ class ConsumerGroupTest {
     }
 
     @Test
-    void n2ARevocationNeedsNoStoreAndTheNextCoordinatorTakesItBack() {
+    void n2TheNextCoordinatorDoesNotGiveBackWhatAMemberIsRevoking() {
         beat("a");
         ConsumerGroupView stored = group.view();
         long storedRevision = group.revision();
-        assertThat(lose("b").revision()).isGreaterThan(storedRevision);
+        lose("b");
         GroupHeartbeat.Answer revocation = lose("a");
         assertThat(revocation.assignment().orElseThrow()).hasSize(1);
-        assertThat(revocation.revision()).isLessThanOrEqualTo(storedRevision);
+        if (revocation.revision() > storedRevision) {
+            stored = group.view();
+        }
 
         group = new ConsumerGroup();
         group.restore(nowMs, stored);
-        sendsAllFields = false;
 
-        assertThat(send(sender("a"), epochs.get("a"), Set.of(0)).assignment().orElseThrow())
-                .hasSize(2);
+        assertThat(lose("a").assignment()).isEqualTo(revocation.assignment());
+    }
+
+    @Test
+    void n2ARevocationWaitsForOneStoreHoweverOftenItIsRepeated() {
+        beat("a");
+        beat("b");
+        long revision = lose("a").revision();
+        assertThat(revision).isEqualTo(group.revision());
+
+        beat("c");
+
+        assertThat(lose("a").revision()).isEqualTo(revision);
     }
 
     @Test
