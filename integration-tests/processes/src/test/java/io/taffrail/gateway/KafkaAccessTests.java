@@ -205,8 +205,16 @@ abstract class KafkaAccessTests {
         var wish = CreateTopicRequest.newBuilder().setTopic("made-direct");
         assertThat(direct.createTopic(wish.build()).getTopic().getConfigsList())
                 .noneMatch(entry -> entry.getName().equals("retention.ms"));
-        wish.setExistOk(true).putConfigs("retention.ms", "60000");
-        assertThat(direct.createTopic(wish.build()).getWarning()).doesNotContain("604800000");
+        wish.setExistOk(true).putConfigs("cleanup.policy", "delete");
+        assertThat(direct.createTopic(wish.build()).getWarning()).isEmpty();
+        wish.putConfigs("retention.ms", "-1");
+        for (String topic : List.of("made-direct", "made-never")) {
+            assertThatThrownBy(() -> direct.createTopic(wish.setTopic(topic).build()))
+                    .hasMessageContainingAll("PERMISSION_DENIED", "DescribeConfigs", "retention.ms")
+                    .hasMessageNotContaining("604800000");
+        }
+        assertThatThrownBy(() -> direct.createTopic(wish.setTopic("made-shown").build()))
+                .hasMessageContaining("keeps less");
     }
 
     @Test

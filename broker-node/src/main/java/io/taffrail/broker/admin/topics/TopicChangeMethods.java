@@ -26,6 +26,8 @@ import io.taffrail.broker.state.metadata.ControllerRequests;
 import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
+import io.taffrail.model.access.Operation;
+import io.taffrail.model.access.Permission;
 import io.taffrail.model.access.PrincipalRights;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -81,16 +83,48 @@ public final class TopicChangeMethods {
                         .build();
         TopicChangeChecks.check(request);
         TopicChangeChecks.checkBatchBytes(request.getConfigsMap(), largestBatchBytes);
+        if (request.getExistOk()) {
+            requireReadableSettings(request);
+        }
         PrincipalRights rights = CallRights.current().rights().get();
         CompletableFuture<CreateTopicResponse> created =
                 createNew(request.toBuilder().clearExistOk().build(), rights);
         return request.getExistOk()
-                ? created.exceptionallyCompose(thrown -> compareIfExists(request, rights, thrown))
+                ? created.exceptionallyCompose(thrown -> compareIfExists(request, thrown))
                 : created;
     }
 
+    /**
+     * Refuses settings whose comparison would reveal what the caller may not read. It does so for a
+     * new topic too, or a program would fail only at its second start.
+     */
+    private static void requireReadableSettings(CreateTopicRequest request) {
+        List<String> guarded =
+                request.getConfigsMap().keySet().stream()
+                        .filter(name -> !TopicQueries.NEEDED_TO_WRITE.contains(name))
+                        .sorted()
+                        .toList();
+        if (guarded.isEmpty()) {
+            return;
+        }
+        CallRights.current()
+                .refusalOf(Permission.onTopic(Operation.DESCRIBE, request.getTopic()).forSettings())
+                .ifPresent(why -> {
+                    String message =
+                            "%s (Kafka's DescribeConfigs), which exist_ok needs to compare %s"
+                                    .formatted(why.message(), String.join(", ", guarded));
+                    throw StatusTranslator.toException(
+                            new LogFailure(
+                                    why.error(),
+                                    message,
+                                    why.metadata(),
+                                    why.field(),
+                                    why.retryDelay()));
+                });
+    }
+
     private CompletableFuture<CreateTopicResponse> compareIfExists(
-            CreateTopicRequest request, PrincipalRights rights, Throwable thrown) {
+            CreateTopicRequest request, Throwable thrown) {
         if (StatusTranslator.fromException(Futures.causeOf(thrown))
                 .filter(why -> why.error() == LogError.TOPIC_EXISTS)
                 .isEmpty()) {
@@ -109,8 +143,7 @@ public final class TopicChangeMethods {
                             descriptions
                                     .description(present.topic(), present.partitions().size())
                                     .build();
-                    return ExistingTopicCheck.compare(
-                            request, TopicQueries.withVisibleSettings(whole, rights));
+                    return ExistingTopicCheck.compare(request, whole);
                 });
     }
 

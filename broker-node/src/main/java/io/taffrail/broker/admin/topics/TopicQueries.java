@@ -49,7 +49,7 @@ public final class TopicQueries {
     private static final int PARTITIONS_ASKED = 20_000;
 
     /** Settings without which the client libraries cannot build a batch. */
-    private static final Set<String> NEEDED_TO_WRITE =
+    static final Set<String> NEEDED_TO_WRITE =
             Set.of(TopicSetting.MAX_MESSAGE_BYTES.key(), TopicSetting.CLEANUP_POLICY.key());
 
     private final ClusterView view;
