@@ -87,16 +87,23 @@ public final class FetchSlots implements FetchSlot.Owner {
         stream.startTicking(tick.compareTo(LONGEST_TICK) < 0 ? tick : LONGEST_TICK);
         slot.open((leader, credit) ->
                 route(
-                        new RoutedFetchSlot(number, open, credit, leader, links, parts, this),
-                        slot.followsLogStart()));
+                        new RoutedFetchSlot(
+                                number,
+                                open,
+                                credit,
+                                slot.movableStart(),
+                                leader,
+                                links,
+                                parts,
+                                this)));
     }
 
-    private void route(RoutedFetchSlot routed, boolean startMayMove) {
+    private void route(RoutedFetchSlot routed) {
         slots.replace(routed.number(), routed);
         if (halfClosed) {
             routed.onHalfClose();
         }
-        routed.open(startMayMove);
+        routed.open();
     }
 
     /**

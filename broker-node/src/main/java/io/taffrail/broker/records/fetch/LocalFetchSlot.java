@@ -31,6 +31,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotSender.Slot {
     private final FetchStreamContext parts;
     private final Owner owner;
     private final FetchSlotOptions terms;
+    private final MovableStart movableStart;
     private final FetchSlotCredit credit;
     private final FetchReadPlanner reads;
     private final AtomicBoolean woken = new AtomicBoolean();
@@ -39,7 +40,6 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotSender.Slot {
     private ListenerRegistration subscription = () -> {};
     private boolean searching; // for the start offset
     private boolean started;
-    private boolean sentRecords;
     private boolean ended;
     private boolean creditIsFinal;
     private long nextOffset;
@@ -66,6 +66,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotSender.Slot {
         this.parts = parts;
         this.owner = owner;
         this.terms = FetchSlotOptions.of(open, limits);
+        this.movableStart = new MovableStart(terms.start());
         this.credit = FetchSlotCredit.opened(open.getDemand(), limits.maxCreditBytes());
         this.reads = new FetchReadPlanner(parts, terms, credit);
     }
@@ -190,7 +191,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotSender.Slot {
             return false;
         }
         if (nextOffset < log.logStartOffset()) {
-            if (!followsLogStart()) {
+            if (!movableStart.movesFrom(nextOffset, log)) {
                 return fail(log.missing(nextOffset));
             }
             if (!reading) {
@@ -215,12 +216,9 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotSender.Slot {
 
     // Start offset
 
-    /**
-     * Returns whether the start may still move. It never does at a follower, which gets an offset
-     * (P28).
-     */
-    boolean followsLogStart() {
-        return !sentRecords && terms.start().followsLogStart();
+    /** Returns the rule for the start. It never moves at a follower, which gets an offset (P28). */
+    MovableStart movableStart() {
+        return movableStart;
     }
 
     private boolean start() {
@@ -371,7 +369,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotSender.Slot {
 
     /** Ends the slot, unless its next step moves the start. Returns whether it continues. */
     private boolean onReadFailed(LogFailure why) {
-        return (followsLogStart() && nextOffset < log.logStartOffset()) || fail(why);
+        return movableStart.movesFrom(nextOffset, log) || fail(why);
     }
 
     private void downloaded(Optional<LogFailure> failure) {
@@ -387,7 +385,7 @@ final class LocalFetchSlot implements FetchSlot, SlotSource, SlotSender.Slot {
         reads.cancelHolding();
         long fromOffset = nextOffset;
         nextOffset = content.nextOffset();
-        sentRecords |= content.costRecords() > 0;
+        movableStart.onSent(content.costRecords());
         credit.spend(content.costBytes(), content.costRecords());
         FetchResponse message =
                 state(content.message())

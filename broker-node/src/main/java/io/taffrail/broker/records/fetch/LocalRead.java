@@ -42,6 +42,7 @@ final class LocalRead {
     private final ReadBounds bounds;
     private final ReadableLog log;
     private final Call call;
+    private final MovableStart movableStart;
     private final ReadResponse.Builder response = ReadResponse.newBuilder();
     private ListenerRegistration subscription = () -> {};
     private Future<?> waiting; // null if the call does not wait
@@ -61,6 +62,7 @@ final class LocalRead {
         this.bounds = bounds;
         this.log = log;
         this.call = call;
+        this.movableStart = new MovableStart(bounds.start());
     }
 
     /**
@@ -68,6 +70,7 @@ final class LocalRead {
      */
     void beginAtFollower(FetchResponse ofLeader, Duration maxWait) {
         leaderState = Optional.of(ofLeader);
+        movableStart.pin(); // only the leader decides the start (P28)
         nextOffset = ofLeader.getNext().getOffset();
         started = true;
         begin(maxWait);
@@ -189,9 +192,7 @@ final class LocalRead {
     }
 
     private void onFirstReadFailed(LogFailure failure) {
-        if (bounds.start().followsLogStart()
-                && leaderState.isEmpty() // only the leader decides the start (P28)
-                && nextOffset < log.logStartOffset()) {
+        if (movableStart.movesFrom(nextOffset, log)) {
             startAt(StartPointResult.earliest(log));
         } else {
             fail(failure);

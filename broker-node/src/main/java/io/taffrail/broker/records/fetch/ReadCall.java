@@ -78,6 +78,7 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
 
     private final FetchServices services;
     private final ReadBounds bounds;
+    private final MovableStart movableStart;
     private final Receiver receiver;
     private final TraceContext trace;
     private final long beganNanos;
@@ -100,6 +101,7 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
     ReadCall(FetchServices services, ReadBounds bounds, Receiver receiver, TraceContext trace) {
         this.services = services;
         this.bounds = bounds;
+        this.movableStart = new MovableStart(bounds.start());
         this.receiver = receiver;
         this.trace = trace;
         this.start =
@@ -275,9 +277,7 @@ final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
 
     /** Asks again if the log start has passed an offset that a broker has found for the client. */
     private void onLeaderError(Status why, Elsewhere there) {
-        if (bounds.start().followsLogStart()
-                && start.hasPosition()
-                && ReadErrors.startsAbove(why, start.getPosition().getOffset())) {
+        if (start.hasPosition() && movableStart.movesFrom(start.getPosition().getOffset(), why)) {
             start = EARLIEST;
             readAtLeader(there);
         } else {

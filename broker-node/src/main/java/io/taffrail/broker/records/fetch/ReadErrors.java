@@ -2,7 +2,6 @@
 package io.taffrail.broker.records.fetch;
 
 import com.google.rpc.Status;
-import io.taffrail.api.StatusTranslator;
 import io.taffrail.broker.replication.api.FailedLogErrors;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -77,13 +76,5 @@ final class ReadErrors {
                                         + " its leader. Try another broker, or start the nodes that are down")
                                 .formatted(log.partition()))
                 .with("leader_epoch", log.leaderEpoch());
-    }
-
-    /** Returns whether a leader's error says that its log starts above {@code offset}. */
-    static boolean startsAbove(Status why, long offset) {
-        return StatusTranslator.fromStatus(why)
-                .map(failure -> failure.metadata().get("log_start_offset"))
-                .filter(start -> Long.parseLong(start) > offset)
-                .isPresent();
     }
 }

@@ -53,6 +53,7 @@ final class RoutedFetchSlot implements FetchSlot {
     private final int number;
     private final FetchOpen open;
     private final FetchSlotCredit credit;
+    private final MovableStart movableStart;
     private final Elsewhere leader;
     private final ReplicaChooser replicas;
     private final FetchLinks links;
@@ -66,7 +67,6 @@ final class RoutedFetchSlot implements FetchSlot {
     private Optional<SlotSource> lastOwn = Optional.empty();
     private int returns; // from a follower, each soon after the one before
     private long returnedNanos;
-    private boolean followsLogStart; // until the first record
     private boolean creditIsFinal;
     private boolean ended;
 
@@ -74,6 +74,7 @@ final class RoutedFetchSlot implements FetchSlot {
             int number,
             FetchOpen open,
             FetchSlotCredit credit,
+            MovableStart movableStart,
             Elsewhere leader,
             FetchLinks links,
             FetchStreamContext parts,
@@ -81,6 +82,7 @@ final class RoutedFetchSlot implements FetchSlot {
         this.number = number;
         this.open = open;
         this.credit = credit;
+        this.movableStart = movableStart;
         this.leader = leader;
         this.replicas =
                 new ReplicaChooser(
@@ -99,9 +101,7 @@ final class RoutedFetchSlot implements FetchSlot {
         return number;
     }
 
-    /** Opens the slot, for a start that {@linkplain StartPoint#followsLogStart may move} or not. */
-    void open(boolean startMayMove) {
-        followsLogStart = startMayMove;
+    void open() {
         leadership =
                 parts.services()
                         .environment()
@@ -236,7 +236,7 @@ final class RoutedFetchSlot implements FetchSlot {
         FetchResponse header = corrected((FetchResponse) response.header());
         credit.spend(header.getCostBytes(), header.getCostRecords());
         sourceCredit.spend(header.getCostBytes(), header.getCostRecords());
-        followsLogStart &= header.getCostRecords() == 0;
+        movableStart.onSent(header.getCostRecords());
         if (route instanceof AtOwn) {
             parts.services().observer().servedByFollower(header.getCostBytes());
         }
@@ -254,9 +254,8 @@ final class RoutedFetchSlot implements FetchSlot {
     private void onSourceEnd(FetchResponse last) {
         if (last.getClosed().getCode() != Code.OK_VALUE && isAtFollower()) {
             returnToLeader();
-        } else if (followsLogStart
-                && route instanceof AtLeader
-                && ReadErrors.startsAbove(last.getClosed(), reported.next().getOffset())) {
+        } else if (route instanceof AtLeader
+                && movableStart.movesFrom(reported.next().getOffset(), last.getClosed())) {
             FetchOpen.Builder request = leaveSource();
             request.getStartBuilder().setAnchor(Anchor.ANCHOR_EARLIEST);
             route = new AtLeader(openAtLeader(request));

@@ -35,14 +35,6 @@ sealed interface StartPoint {
         return new BeforeLatest(0);
     }
 
-    /**
-     * Returns whether the client asks for whichever old records exist. If retention or a trim
-     * passes such a start before the first record is sent, reading begins at the new log start.
-     */
-    default boolean followsLogStart() {
-        return !(this instanceof AtOffset) && !equals(latest());
-    }
-
     /** Returns the newest leader epoch that the client has seen. */
     default OptionalInt knownEpoch() {
         return this instanceof AtOffset at ? at.leaderEpoch() : OptionalInt.empty();
