@@ -7,7 +7,6 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MoveObstacles;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -18,8 +17,6 @@ import java.util.stream.Stream;
  * Findings about changes of replicas that have not ended. Each method walks over all partitions.
  */
 public final class AssignmentHealth {
-    private static final int NAMED = 3;
-
     private AssignmentHealth() {}
 
     /** Returns the number of partitions with fewer replicas than their topic should have. */
@@ -124,22 +121,14 @@ public final class AssignmentHealth {
             String state,
             String advice,
             MetadataImage image) {
-        int count = partitions.size();
-        List<String> names = new ArrayList<>();
-        for (PartitionEntry each : partitions.subList(0, Math.min(NAMED, count))) {
-            names.add(
-                    image.topic(each.topicId()).orElseThrow().topic().name()
-                            + "-"
-                            + each.partition());
-        }
         String summary =
-                "%d partition%s %s (%s%s)"
-                        .formatted(
-                                count,
-                                count == 1 ? "" : "s",
-                                state,
-                                String.join(", ", names),
-                                count > NAMED ? ", ..." : "");
+                ProblemSummaries.ofPartitions(
+                        partitions,
+                        state,
+                        each ->
+                                image.topic(each.topicId()).orElseThrow().topic().name()
+                                        + "-"
+                                        + each.partition());
         return kind.problem(summary, advice);
     }
 }

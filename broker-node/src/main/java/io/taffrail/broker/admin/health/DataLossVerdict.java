@@ -14,7 +14,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.TreeMap;
-import java.util.stream.Collectors;
 
 /**
  * Adds the partitions that may have lost acknowledged records to the verdict on a cluster's health,
@@ -22,8 +21,6 @@ import java.util.stream.Collectors;
  * losses.
  */
 final class DataLossVerdict {
-    private static final int NAMED = 3;
-
     private DataLossVerdict() {}
 
     /** Returns the verdict of {@link HealthVerdicts}, with the losses before its problems. */
@@ -74,23 +71,12 @@ final class DataLossVerdict {
                                 alike.stream().allMatch(loss -> loss.topic().equals(topic))
                                         ? "--topic " + topic
                                         : "--all");
-        String names =
-                alike.stream()
-                        .limit(NAMED)
-                        .map(DataLossVerdict::name)
-                        .collect(Collectors.joining(", "));
         HealthKind kind =
                 alike.get(0).needsOperator()
                         ? HealthKind.POSSIBLE_LOSS
                         : HealthKind.UNFINISHED_WRITE_DROPPED;
         return kind.problem(
-                "%d partition%s %s (%s%s)"
-                        .formatted(
-                                alike.size(),
-                                alike.size() == 1 ? "" : "s",
-                                state(cause),
-                                names,
-                                alike.size() > NAMED ? ", ..." : ""),
+                ProblemSummaries.ofPartitions(alike, state(cause), DataLossVerdict::name),
                 advice(cause) + ", run " + command);
     }
 

@@ -11,8 +11,6 @@ import java.util.List;
 
 /** Finding that topics accept larger batches than a broker serves to Kafka's clients. Pure. */
 public final class KafkaBatchLimit {
-    private static final int NAMED = 3;
-
     private KafkaBatchLimit() {}
 
     /** Returns a notice if there are such topics. */
@@ -28,9 +26,7 @@ public final class KafkaBatchLimit {
         if (topics.isEmpty()) {
             return List.of();
         }
-        String names =
-                String.join(", ", topics.subList(0, Math.min(NAMED, topics.size())))
-                        + (topics.size() > NAMED ? ", ..." : "");
+        String names = ProblemSummaries.firstNames(topics, name -> name);
         return List.of(
                 HealthKind.KAFKA_BATCH_LIMIT.problem(
                         "broker %d serves Kafka's clients batches of at most %d bytes, but max.message.bytes is higher for %s"
