@@ -29,6 +29,7 @@ import io.taffrail.broker.records.forward.RequestForwarder;
 import io.taffrail.broker.state.metadata.ClusterView;
 import io.taffrail.broker.state.metadata.ControllerRequests;
 import io.taffrail.broker.state.metadata.NoMetadataError;
+import io.taffrail.broker.transport.stream.CombinedFutures;
 import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -152,9 +153,8 @@ public final class ClusterQueries {
                         .map(broker ->
                                 storage.ask(broker, DescribeStorageRequest.getDefaultInstance()))
                         .toList();
-        return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-                .thenApply(
-                        all -> answers.stream().flatMap(answer -> answer.join().stream()).toList());
+        return CombinedFutures.list(answers)
+                .thenApply(reports -> reports.stream().flatMap(Optional::stream).toList());
     }
 
     private BrokerSummary summary(

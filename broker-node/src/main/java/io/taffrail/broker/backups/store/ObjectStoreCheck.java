@@ -7,8 +7,10 @@ import io.taffrail.api.TierTranslator;
 import io.taffrail.api.internal.v1.AdministerRequest;
 import io.taffrail.api.internal.v1.AdministerTiers;
 import io.taffrail.api.internal.v1.TierCommand;
+import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.state.metadata.ClusterView;
 import io.taffrail.broker.state.metadata.ControllerRequests;
+import io.taffrail.broker.transport.stream.CombinedFutures;
 import io.taffrail.model.Futures;
 import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
@@ -27,8 +29,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Future;
-import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -89,33 +89,23 @@ public final class ObjectStoreCheck {
 
     /** Turns a failure of the store into a refusal, also if the store does not answer in time. */
     public <T> CompletableFuture<T> within(CompletableFuture<T> request, Duration atMost) {
-        CompletableFuture<T> result = new CompletableFuture<>();
-        var _ =
-                request.whenComplete((value, thrown) -> {
-                    if (thrown == null) {
-                        result.complete(value);
-                    } else {
-                        result.completeExceptionally(
-                                Futures.causeOf(thrown) instanceof IOException e
-                                        ? refusal(
-                                                "this broker cannot use the object store: "
-                                                        + e.getMessage())
-                                        : thrown);
-                    }
-                });
-        Future<?> alarm =
-                access.timer()
-                        .schedule(
-                                () ->
-                                        result.completeExceptionally(
-                                                refusal(
-                                                        "the object store %s has not answered within %d s"
-                                                                .formatted(
-                                                                        access.store().location(),
-                                                                        atMost.toSeconds()))),
-                                atMost.toNanos(),
-                                TimeUnit.NANOSECONDS);
-        return result.whenComplete((value, thrown) -> alarm.cancel(false));
+        return new TimeLimit(access.timer(), atMost)
+                .orElse(request.handle((_, _) -> true), false)
+                .thenCompose(inTime ->
+                        inTime ? request : CompletableFuture.failedFuture(noAnswer(atMost)))
+                .exceptionallyCompose(thrown -> CompletableFuture.failedFuture(forClient(thrown)));
+    }
+
+    private StatusRuntimeException noAnswer(Duration waited) {
+        return refusal(
+                "the object store %s has not answered within %d s"
+                        .formatted(access.store().location(), waited.toSeconds()));
+    }
+
+    private static Throwable forClient(Throwable thrown) {
+        return Futures.causeOf(thrown) instanceof IOException e
+                ? refusal("this broker cannot use the object store: " + e.getMessage())
+                : thrown;
     }
 
     /**
@@ -156,9 +146,8 @@ public final class ObjectStoreCheck {
                                                                 .formatted(
                                                                         broker.brokerId(), why))))
                         .toList();
-        return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-                .thenApply(all ->
-                        answers.stream().flatMap(answer -> answer.join().stream()).findFirst());
+        return CombinedFutures.list(answers)
+                .thenApply(failures -> failures.stream().flatMap(Optional::stream).findFirst());
     }
 
     private CompletableFuture<Void> conclude(

@@ -16,6 +16,7 @@ import io.taffrail.api.internal.v1.PreparedLog;
 import io.taffrail.api.internal.v1.ReleaseRequest;
 import io.taffrail.api.internal.v1.TakePointRequest;
 import io.taffrail.broker.replication.tier.TierEnvironment;
+import io.taffrail.broker.transport.stream.CombinedFutures;
 import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.FeatureLevel;
 import io.taffrail.model.cluster.MetadataImage;
@@ -317,12 +318,10 @@ final class RecoveryPointAttempt {
      * delays no other.
      */
     private <R> CompletableFuture<List<R>> atAll(Function<BrokerEntry, CompletableFuture<R>> call) {
-        List<CompletableFuture<R>> answers =
+        return CombinedFutures.list(
                 logs.keySet().stream()
                         .sorted(Comparator.reverseOrder())
                         .map(id -> call.apply(before.broker(id).orElseThrow()))
-                        .toList();
-        return CompletableFuture.allOf(answers.toArray(CompletableFuture<?>[]::new))
-                .thenApply(all -> answers.stream().map(CompletableFuture::join).toList());
+                        .toList());
     }
 }

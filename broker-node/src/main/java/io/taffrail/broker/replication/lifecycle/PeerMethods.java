@@ -11,6 +11,7 @@ import io.taffrail.api.internal.v1.PeerServiceGrpc;
 import io.taffrail.api.internal.v1.ReachRequest;
 import io.taffrail.api.internal.v1.ReachResponse;
 import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.broker.transport.peer.GrpcFutures;
 import io.taffrail.broker.transport.peer.PeerChannels;
 import io.taffrail.model.HostPort;
 import io.taffrail.model.cluster.BrokerEntry;
@@ -41,15 +42,12 @@ public final class PeerMethods implements PeerServiceGrpc.AsyncService {
 
     @Override
     public void identify(IdentifyRequest request, StreamObserver<IdentifyResponse> response) {
-        response.onNext(identity(brokerId));
+        response.onNext(
+                IdentifyResponse.newBuilder()
+                        .setClusterId(cluster.clusterId())
+                        .setBrokerId(brokerId)
+                        .build());
         response.onCompleted();
-    }
-
-    private IdentifyResponse identity(int id) {
-        return IdentifyResponse.newBuilder()
-                .setClusterId(cluster.clusterId())
-                .setBrokerId(id)
-                .build();
     }
 
     @Override
@@ -62,39 +60,26 @@ public final class PeerMethods implements PeerServiceGrpc.AsyncService {
             refuse(response, "it does not know the address yet");
             return;
         }
-        PeerServiceGrpc.newStub(peers.channel(address.get(), PeerChannels.Use.CONTROL))
-                .withDeadline(peers.deadlineAfter(TIMEOUT))
-                .identify(
-                        IdentifyRequest.getDefaultInstance(),
-                        new Attempt(identity(id), address.get(), response));
+        var call =
+                PeerServiceGrpc.newFutureStub(
+                                peers.channel(address.get(), PeerChannels.Use.CONTROL))
+                        .withDeadline(peers.deadlineAfter(TIMEOUT))
+                        .identify(IdentifyRequest.getDefaultInstance());
+        GrpcFutures.whenDone(
+                call,
+                found -> {
+                    if (found.getBrokerId() == id
+                            && found.getClusterId().equals(cluster.clusterId())) {
+                        response.onNext(ReachResponse.getDefaultInstance());
+                        response.onCompleted();
+                    } else {
+                        refuse(response, "it finds another node at " + address.get());
+                    }
+                },
+                _ -> refuse(response, "it gets no answer at " + address.get()));
     }
 
     private static void refuse(StreamObserver<ReachResponse> response, String why) {
         response.onError(Status.UNAVAILABLE.withDescription(why).asException());
-    }
-
-    private record Attempt(
-            IdentifyResponse expected, HostPort address, StreamObserver<ReachResponse> response)
-            implements StreamObserver<IdentifyResponse> {
-        @Override
-        public void onNext(IdentifyResponse found) {
-            if (found.getBrokerId() == expected.getBrokerId()
-                    && found.getClusterId().equals(expected.getClusterId())) {
-                response.onNext(ReachResponse.getDefaultInstance());
-                response.onCompleted();
-            } else {
-                refuse(response, "it finds another node at " + address);
-            }
-        }
-
-        @Override
-        public void onError(Throwable failure) {
-            refuse(response, "it gets no answer at " + address);
-        }
-
-        @Override
-        public void onCompleted() {
-            // the answer came with onNext
-        }
     }
 }

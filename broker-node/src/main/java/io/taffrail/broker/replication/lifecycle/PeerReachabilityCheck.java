@@ -2,11 +2,10 @@
 package io.taffrail.broker.replication.lifecycle;
 
 import io.grpc.Status;
-import io.grpc.stub.StreamObserver;
 import io.taffrail.api.internal.v1.PeerServiceGrpc;
 import io.taffrail.api.internal.v1.ReachRequest;
-import io.taffrail.api.internal.v1.ReachResponse;
 import io.taffrail.broker.state.metadata.ClusterView;
+import io.taffrail.broker.transport.peer.GrpcFutures;
 import io.taffrail.broker.transport.peer.PeerChannels;
 import io.taffrail.model.cluster.BrokerEntry;
 import java.time.Duration;
@@ -68,40 +67,24 @@ public final class PeerReachabilityCheck {
     }
 
     private void ask(BrokerEntry peer) {
-        PeerServiceGrpc.newStub(
-                        peers.channel(peer.apiAddress().orElseThrow(), PeerChannels.Use.CONTROL))
-                .withDeadline(peers.deadlineAfter(TIMEOUT))
-                .reach(
-                        ReachRequest.newBuilder().setBrokerId(brokerId).build(),
-                        new Answer(peer.brokerId()));
+        var call =
+                PeerServiceGrpc.newFutureStub(
+                                peers.channel(
+                                        peer.apiAddress().orElseThrow(), PeerChannels.Use.CONTROL))
+                        .withDeadline(peers.deadlineAfter(TIMEOUT))
+                        .reach(ReachRequest.newBuilder().setBrokerId(brokerId).build());
+        GrpcFutures.whenDone(
+                call,
+                _ -> confirmed.add(peer.brokerId()),
+                failure -> onFailure(peer.brokerId(), failure));
     }
 
-    private final class Answer implements StreamObserver<ReachResponse> {
-        private final int peerId;
-
-        Answer(int peerId) {
-            this.peerId = peerId;
-        }
-
-        @Override
-        public void onNext(ReachResponse response) {
-            confirmed.add(peerId);
-        }
-
-        @Override
-        public void onError(Throwable failure) {
-            Status status = Status.fromThrowable(failure);
-            boolean isRefusal =
-                    status.getCode() == Status.Code.UNAVAILABLE && status.getCause() == null;
-            failures.put(
-                    peerId,
-                    isRefusal ? String.valueOf(status.getDescription()) : "it cannot be asked");
-            asked.remove(peerId);
-        }
-
-        @Override
-        public void onCompleted() {
-            // the answer came with onNext
-        }
+    private void onFailure(int peerId, Throwable failure) {
+        Status status = Status.fromThrowable(failure);
+        boolean isRefusal =
+                status.getCode() == Status.Code.UNAVAILABLE && status.getCause() == null;
+        failures.put(
+                peerId, isRefusal ? String.valueOf(status.getDescription()) : "it cannot be asked");
+        asked.remove(peerId);
     }
 }
