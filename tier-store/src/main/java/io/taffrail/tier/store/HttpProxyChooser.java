@@ -10,7 +10,6 @@ import java.net.Proxy;
 import java.net.ProxySelector;
 import java.net.URI;
 import java.net.URISyntaxException;
-import java.net.UnknownHostException;
 import java.util.Base64;
 import java.util.Locale;
 import java.util.Map;
@@ -134,13 +133,13 @@ final class HttpProxyChooser {
                         <= address.length * 8 - prefixBits;
     }
 
-    /** Returns no bytes unless the host is an IP address. */
+    /** Returns no bytes unless the host is a full IP address. ofLiteral reads 10 as 0.0.0.10. */
     private static byte[] bytesOf(String host) {
         try {
             return ADDRESS.matcher(host).matches()
-                    ? InetAddress.getAllByName(host)[0].getAddress()
+                    ? InetAddress.ofLiteral(host).getAddress()
                     : new byte[0];
-        } catch (UnknownHostException e) {
+        } catch (IllegalArgumentException e) {
             return new byte[0];
         }
     }

@@ -2,19 +2,14 @@
 package io.taffrail.broker.node.config;
 
 import java.net.InetAddress;
-import java.net.UnknownHostException;
 import java.util.Locale;
 import java.util.Optional;
-import java.util.regex.Pattern;
 
 /**
  * Tells whether a configured host is a loopback or a wildcard address. The checks use only the text
  * of the host, and look up no name.
  */
 final class HostAddressChecks {
-    private static final String OCTET = "(25[0-5]|2[0-4][0-9]|1[0-9]{2}|[1-9]?[0-9])";
-    private static final Pattern IPV4 = Pattern.compile(OCTET + "(\\." + OCTET + "){3}");
-
     private HostAddressChecks() {}
 
     /**
@@ -35,13 +30,11 @@ final class HostAddressChecks {
     }
 
     private static Optional<InetAddress> literal(String host) {
-        String withoutScope = host.split("%", 2)[0];
-        if (!IPV4.matcher(host).matches() && host.indexOf(':') < 0) {
-            return Optional.empty(); // a name, which getByName would look up
-        }
         try {
-            return Optional.of(InetAddress.getByName(withoutScope));
-        } catch (UnknownHostException e) {
+            // ofLiteral also accepts short forms of IPv4 such as 127.1, which count as names here.
+            return Optional.of(InetAddress.ofLiteral(host.split("%", 2)[0]))
+                    .filter(address -> host.contains(":") || address.getHostAddress().equals(host));
+        } catch (IllegalArgumentException e) {
             return Optional.empty();
         }
     }
