@@ -3,7 +3,6 @@ package io.taffrail.client.process;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.taffrail.api.BoundedText;
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.model.batch.RecordHeader;
@@ -18,8 +17,6 @@ import java.util.Map;
  * (PROTOCOL.md).
  */
 final class DeadLetterFormat {
-    private static final int MAX_ERROR_BYTES = 1_000;
-
     private DeadLetterFormat() {}
 
     static ProducerRecord of(
@@ -31,8 +28,7 @@ final class DeadLetterFormat {
         origin.put("taffrail-origin-timestamp", failed.timestampMs());
         origin.put("taffrail-origin-group", groupId);
         origin.put("taffrail-attempts", attempts);
-        origin.put(
-                "taffrail-error", BoundedText.cut(FailurePolicy.describe(error), MAX_ERROR_BYTES));
+        origin.put("taffrail-error", FailurePolicy.describeBriefly(error));
         List<RecordHeader> headers = new ArrayList<>(failed.headers());
         headers.removeIf(header -> origin.containsKey(header.key()));
         origin.forEach((name, value) ->

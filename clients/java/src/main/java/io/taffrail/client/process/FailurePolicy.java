@@ -2,6 +2,7 @@
 package io.taffrail.client.process;
 
 import com.google.common.primitives.Ints;
+import io.taffrail.api.BoundedText;
 import io.taffrail.client.OnFailure;
 import io.taffrail.client.RejectException;
 import io.taffrail.client.RetryLaterException;
@@ -14,6 +15,7 @@ import java.util.stream.Stream;
 
 /** Decisions about a handler that has thrown. Immutable. */
 public record FailurePolicy(RetrySettings retry, OnFailure choice) {
+    private static final int MAX_ERROR_BYTES = 1_000;
     private static final Duration LONGEST_DOUBLED = Duration.ofSeconds(30);
 
     /** Limit for a chain of causes, which may be a circle. */
@@ -66,6 +68,11 @@ public record FailurePolicy(RetrySettings retry, OnFailure choice) {
                 .reduce((text, cause) ->
                         text.contains(cause) ? text : text + "; caused by " + cause)
                 .orElseThrow();
+    }
+
+    /** Returns the same text, shortened for a dead letter or the outcome of a task. */
+    public static String describeBriefly(Throwable error) {
+        return BoundedText.cut(describe(error), MAX_ERROR_BYTES);
     }
 
     /** Returns the delay that an exception asks for, or empty if it is a failure. */

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.work;
 
-import io.taffrail.api.BoundedText;
 import io.taffrail.api.v1.SettleRequest;
 import io.taffrail.api.v1.TaskRejection;
 import io.taffrail.api.v1.TaskRetry;
@@ -15,7 +14,6 @@ import java.util.Optional;
  * be retried, or rejected.
  */
 final class SettleRequests {
-    private static final int MAX_ERROR_BYTES = 1_000;
     private static final long MAX_DELAY_MS = Duration.ofDays(365).toMillis();
 
     private SettleRequests() {}
@@ -35,7 +33,7 @@ final class SettleRequests {
                         .filter(RetryLaterException.class::isInstance)
                         .map(RetryLaterException.class::cast)
                         .findFirst();
-        String error = BoundedText.cut(FailurePolicy.describe(thrown), MAX_ERROR_BYTES);
+        String error = FailurePolicy.describeBriefly(thrown);
         if (FailurePolicy.isRejection(thrown)) {
             return SettleRequest.newBuilder()
                     .addReject(TaskRejection.newBuilder().setId(id).setError(error))
