@@ -132,7 +132,7 @@ record MaintenanceRisks(List<String> obstacles, List<String> warnings) {
     private static MaintenanceRisks ofPartitions(List<TopicDescription> topics) {
         MaintenanceRisks risks = NONE;
         Predicate<PartitionDescription> stops = each -> each.isr().size() <= each.effectiveMinIsr();
-        List<Named> degraded = find(topics, stops.and(each -> !lagging(each).isEmpty()));
+        List<Named> degraded = find(topics, stops.and(each -> !LaggingReplicas.of(each).isEmpty()));
         if (!degraded.isEmpty()) {
             risks =
                     obstacle(
@@ -141,12 +141,13 @@ record MaintenanceRisks(List<String> obstacles, List<String> warnings) {
                                             describe(degraded),
                                             degraded.stream()
                                                     .flatMap(each ->
-                                                            lagging(each.partition()).stream())
+                                                            LaggingReplicas.of(each.partition())
+                                                                    .stream())
                                                     .distinct()
                                                     .sorted()
                                                     .toList()));
         }
-        List<Named> fragile = find(topics, stops.and(each -> lagging(each).isEmpty()));
+        List<Named> fragile = find(topics, stops.and(each -> LaggingReplicas.of(each).isEmpty()));
         return fragile.isEmpty()
                 ? risks
                 : risks.and(
@@ -164,15 +165,6 @@ record MaintenanceRisks(List<String> obstacles, List<String> warnings) {
                         topic.partitions().stream()
                                 .filter(which)
                                 .map(each -> new Named(topic.topic(), each)))
-                .toList();
-    }
-
-    /** Returns the brokers outside the ISR, except those that a reassignment adds. */
-    private static List<Integer> lagging(PartitionDescription partition) {
-        return partition.replicas().stream()
-                .map(ReplicaDescription::brokerId)
-                .filter(id ->
-                        !partition.isr().contains(id) && !partition.addingBrokerIds().contains(id))
                 .toList();
     }
 

@@ -4,6 +4,7 @@ package io.taffrail.cli.records;
 import static io.taffrail.cli.JsonLines.int64;
 
 import com.fasterxml.jackson.core.JsonGenerator;
+import com.google.common.base.Utf8;
 import io.taffrail.cli.JsonLines;
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.console.records.RecordSink;
@@ -69,7 +70,7 @@ public final class JsonRecordFormat implements RecordFormat {
             json.writeStartObject();
             json.writeStringField("key", header.key());
             json.writeBinaryField("value", bytes);
-            if (textHeaders && RecordMaker.isUtf8(bytes)) {
+            if (textHeaders && Utf8.isWellFormed(bytes)) {
                 json.writeStringField("valueJson", new String(bytes, StandardCharsets.UTF_8));
             }
             json.writeEndObject();

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.io.JsonEOFException;
+import com.google.common.base.Utf8;
 import io.taffrail.cli.PointInTime;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.model.batch.RecordHeader;
@@ -175,7 +176,7 @@ final class JsonRecordReader {
         require(json.hasToken(JsonToken.VALUE_STRING) && json.getTextLength() % 4 == 0, rule);
         try {
             byte[] bytes = Base64.getDecoder().decode(json.getText());
-            if (WORD.matcher(json.getText()).matches() && !RecordMaker.isUtf8(bytes)) {
+            if (WORD.matcher(json.getText()).matches() && !Utf8.isWellFormed(bytes)) {
                 guesses.add(
                         field + " is read as base64, and gives bytes that are not text. " + advice);
             }

@@ -5,6 +5,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.fasterxml.jackson.core.JsonGenerator;
 import com.fasterxml.jackson.core.io.JsonStringEncoder;
+import com.google.common.base.Utf8;
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.console.values.PayloadDecoder;
 import io.taffrail.model.PlainText;
@@ -101,7 +102,7 @@ final class KeyOrValueFormatter {
             // Without this, 'produce' could not tell the text "cafe" from two bytes in hex.
             if (decoded instanceof PayloadDecoder.Binary) {
                 json.writeStringField(name + "Form", "hex");
-            } else if (RecordMaker.isUtf8(bytes)) {
+            } else if (Utf8.isWellFormed(bytes)) {
                 json.writeStringField(name + "Form", "text");
             } else {
                 json.writeBinaryField(name + "Base64", bytes);

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.records;
 
-import static java.nio.charset.StandardCharsets.UTF_8;
-
+import com.google.common.base.Utf8;
 import io.taffrail.cli.records.JsonRecordReader.InvalidRecordException;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.model.batch.RecordHeader;
@@ -132,7 +131,7 @@ public final class RecordMaker {
             return ofText(copy(line, line.position(), line.limit()));
         }
         byte[] ownKey = copy(line, line.position(), split);
-        keysNotUtf8 += isUtf8(ownKey) ? 0 : 1;
+        keysNotUtf8 += Utf8.isWellFormed(ownKey) ? 0 : 1;
         return record(ownKey, copy(line, split + keySeparator.get().length, line.limit()));
     }
 
@@ -169,15 +168,6 @@ public final class RecordMaker {
 
     boolean schedules() {
         return deliverAfter.isPresent();
-    }
-
-    static boolean isUtf8(byte[] bytes) {
-        for (byte each : bytes) {
-            if (each < 0) {
-                return Arrays.equals(new String(bytes, UTF_8).getBytes(UTF_8), bytes);
-            }
-        }
-        return true;
     }
 
     private static byte[] copy(ByteBuffer line, int start, int end) {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.top;
 
+import io.taffrail.cli.cluster.LaggingReplicas;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.admin.PartitionDescription;
 import io.taffrail.client.admin.PartitionTier;
-import io.taffrail.client.admin.ReplicaDescription;
 import io.taffrail.client.admin.ReplicaProgress;
 import java.time.Duration;
 import java.util.Comparator;
@@ -76,12 +76,7 @@ sealed interface TopRow {
 
         @Override
         public int outOfSync() {
-            return (int)
-                    state.replicas().stream()
-                            .map(ReplicaDescription::brokerId)
-                            .filter(id -> !state.isr().contains(id))
-                            .filter(id -> !state.addingBrokerIds().contains(id))
-                            .count();
+            return LaggingReplicas.of(state).size();
         }
 
         @Override

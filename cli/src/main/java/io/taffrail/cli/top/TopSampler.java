@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cli.top;
 
+import com.google.common.collect.Lists;
 import io.taffrail.cli.CliClientFactory;
 import io.taffrail.client.Admin;
 import io.taffrail.client.TaffrailClient;
@@ -52,10 +53,8 @@ final class TopSampler implements AutoCloseable {
         Admin admin = client.admin();
         List<TopicSummary> summaries = TaffrailClient.await(admin.listTopics("", true));
         List<Answer> found = new ArrayList<>();
-        for (int from = 0; from < summaries.size(); from += TOPICS_AT_A_TIME) {
-            int to = Math.min(summaries.size(), from + TOPICS_AT_A_TIME);
-            List<CompletableFuture<Answer>> answers =
-                    summaries.subList(from, to).stream().map(this::topic).toList();
+        for (List<TopicSummary> some : Lists.partition(summaries, TOPICS_AT_A_TIME)) {
+            List<CompletableFuture<Answer>> answers = some.stream().map(this::topic).toList();
             answers.forEach(answer -> existing(answer).ifPresent(found::add));
         }
         List<TopSnapshot.Topic> topics = new ArrayList<>();
