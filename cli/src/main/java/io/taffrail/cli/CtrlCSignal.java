@@ -40,9 +40,10 @@ public final class CtrlCSignal implements AutoCloseable {
      */
     public static CtrlCSignal listen(Streams streams, Runnable wake) {
         CtrlCSignal interruption = listen(wake);
-        Thread watch = new Thread(() -> interruption.awaitReaderGone(streams, wake), "stdout");
-        watch.setDaemon(true);
-        watch.start();
+        Thread.ofPlatform()
+                .daemon()
+                .name("stdout")
+                .start(() -> interruption.awaitReaderGone(streams, wake));
         return interruption;
     }
 

@@ -6,6 +6,7 @@ import java.util.List;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.concurrent.ThreadFactory;
 import java.util.concurrent.TimeUnit;
 
 /** Threads of a controller, in addition to Raft's own. */
@@ -14,19 +15,17 @@ final class ControllerThreads implements AutoCloseable {
     private static final int PROBES_AT_ONCE = 4; // each silent host keeps one busy
 
     private final ScheduledExecutorService loop =
-            Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "controller"));
+            Executors.newSingleThreadScheduledExecutor(daemons("controller"));
     private final ExecutorService feed =
-            Executors.newSingleThreadExecutor(task -> daemon(task, "metadata-feed"));
+            Executors.newSingleThreadExecutor(daemons("metadata-feed"));
     private final ExecutorService probes =
-            Executors.newFixedThreadPool(PROBES_AT_ONCE, task -> daemon(task, "controller-probe"));
+            Executors.newFixedThreadPool(PROBES_AT_ONCE, daemons("controller-probe"));
 
     private final ScheduledExecutorService starter =
-            Executors.newSingleThreadScheduledExecutor(task -> daemon(task, "controller-start"));
+            Executors.newSingleThreadScheduledExecutor(daemons("controller-start"));
 
-    private static Thread daemon(Runnable task, String name) {
-        Thread thread = new Thread(task, name);
-        thread.setDaemon(true);
-        return thread;
+    private static ThreadFactory daemons(String name) {
+        return Thread.ofPlatform().daemon().name(name).factory();
     }
 
     ControllerExecutors executors() {

@@ -35,9 +35,7 @@ final class TimedFileReader {
             throw late();
         }
         FutureTask<T> task = new FutureTask<>(loader::load);
-        Thread thread = new Thread(task, "security-files");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("security-files").start(task);
         last = task;
         try {
             return Uninterruptibles.getUninterruptibly(

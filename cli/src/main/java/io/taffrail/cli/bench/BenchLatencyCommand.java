@@ -125,9 +125,7 @@ final class BenchLatencyCommand implements Callable<Integer> {
             throws IOException, InterruptedException {
         long run = ThreadLocalRandom.current().nextLong();
         TailReader tail = new TailReader(consumer, run, records);
-        Thread reading = new Thread(tail, "tail");
-        reading.setDaemon(true);
-        reading.start();
+        Thread reading = Thread.ofPlatform().daemon().name("tail").start(tail);
         OptionalDouble cpuBefore = serverCpu.seconds();
         long started = System.nanoTime();
         BenchLatencyRecorder acknowledged =

@@ -125,11 +125,7 @@ final class LogAppendRun {
     }
 
     private static ThreadFactory daemons(String name) {
-        return task -> {
-            Thread thread = new Thread(task, name);
-            thread.setDaemon(true);
-            return thread;
-        };
+        return Thread.ofPlatform().daemon().name(name).factory();
     }
 
     private PartitionLog open(ExecutorService flusher, TopicPartition partition)

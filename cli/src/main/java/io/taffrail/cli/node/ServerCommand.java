@@ -62,9 +62,10 @@ public final class ServerCommand implements Callable<Integer> {
 
     /** Starts a thread that stops the node cleanly at the end of stdin. */
     static void endWithStdin(Streams streams, CompletableFuture<Integer> ending) {
-        Thread watch = new Thread(() -> completeAtEndOfStdin(streams, ending), "stdin");
-        watch.setDaemon(true);
-        watch.start();
+        Thread.ofPlatform()
+                .daemon()
+                .name("stdin")
+                .start(() -> completeAtEndOfStdin(streams, ending));
     }
 
     private static void completeAtEndOfStdin(Streams streams, CompletableFuture<Integer> ending) {

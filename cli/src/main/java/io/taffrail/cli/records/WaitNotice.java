@@ -52,9 +52,7 @@ final class WaitNotice implements AutoCloseable {
             Supplier<Optional<TaffrailException>> lastFailure,
             Duration patience) {
         WaitNotice notice = new WaitNotice(err, lastFailure, patience);
-        Thread thread = new Thread(notice::look, "wait-notice");
-        thread.setDaemon(true);
-        thread.start();
+        Thread.ofPlatform().daemon().name("wait-notice").start(notice::look);
         return notice;
     }
 

@@ -50,8 +50,8 @@ final class LiveView {
 
     /** Shows the view until the user quits. */
     void run() throws IOException, InterruptedException {
-        daemon("keys", this::readKeys);
-        daemon("sampler", this::sample);
+        Thread.ofPlatform().daemon().name("keys").start(this::readKeys);
+        Thread.ofPlatform().daemon().name("sampler").start(this::sample);
         while (!choice.ended()) {
             TerminalSize size = terminal.size();
             terminal.show(TopScreenLayout.live(view, notice(), choice, size), size);
@@ -61,12 +61,6 @@ final class LiveView {
                 event = events.poll();
             }
         }
-    }
-
-    private static void daemon(String name, Runnable work) {
-        Thread thread = new Thread(work, name);
-        thread.setDaemon(true);
-        thread.start();
     }
 
     private void readKeys() {

@@ -58,12 +58,7 @@ final class S3Transport implements SdkHttpClient {
         this.patience = patience;
         watchdog =
                 new ScheduledThreadPoolExecutor(
-                        1,
-                        task -> {
-                            Thread thread = new Thread(task, "tier-s3-watchdog");
-                            thread.setDaemon(true);
-                            return thread;
-                        });
+                        1, Thread.ofPlatform().daemon().name("tier-s3-watchdog").factory());
         watchdog.setRemoveOnCancelPolicy(true);
         // The thread ends when it is idle. After a shutdown, it could not end running requests.
         watchdog.setKeepAliveTime(10, TimeUnit.SECONDS);

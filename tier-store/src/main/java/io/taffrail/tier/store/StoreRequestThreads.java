@@ -53,11 +53,7 @@ final class StoreRequestThreads implements AutoCloseable {
                     30,
                     TimeUnit.SECONDS,
                     new SynchronousQueue<>(),
-                    task -> {
-                        Thread thread = new Thread(task, "tier-request");
-                        thread.setDaemon(true);
-                        return thread;
-                    });
+                    Thread.ofPlatform().daemon().name("tier-request").factory());
     private final Map<String, Stall> stalls = new HashMap<>(); // guarded by this
 
     /**

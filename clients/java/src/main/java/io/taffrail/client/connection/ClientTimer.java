@@ -17,13 +17,10 @@ final class ClientTimer extends ScheduledThreadPoolExecutor {
     private static final Logger LOG = LoggerFactory.getLogger(ClientTimer.class);
 
     ClientTimer() {
-        super(1, ClientTimer::newThread, new ThreadPoolExecutor.DiscardPolicy());
-    }
-
-    private static Thread newThread(Runnable work) {
-        Thread thread = new Thread(work, "taffrail-client");
-        thread.setDaemon(true);
-        return thread;
+        super(
+                1,
+                Thread.ofPlatform().daemon().name("taffrail-client").factory(),
+                new ThreadPoolExecutor.DiscardPolicy());
     }
 
     @Override

@@ -43,17 +43,11 @@ public final class ClusterConnection implements AutoCloseable {
                         IDLE_ANSWER_THREAD.toSeconds(),
                         TimeUnit.SECONDS,
                         new SynchronousQueue<>(),
-                        ClusterConnection::answerThread,
+                        Thread.ofPlatform().daemon().name("taffrail-answers").factory(),
                         new ThreadPoolExecutor.DiscardPolicy()); // close() fails unanswered futures
         this.channels = new BrokerChannels(settings, clock, timer);
         this.reachability = new ClusterReachability(settings, channels, clock);
         this.metadata = new ClusterMetadata(channels, timer, reachability, pending, settings);
-    }
-
-    private static Thread answerThread(Runnable work) {
-        Thread thread = new Thread(work, "taffrail-answers");
-        thread.setDaemon(true);
-        return thread;
     }
 
     public ClientSettings settings() {

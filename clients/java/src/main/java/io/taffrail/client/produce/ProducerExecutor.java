@@ -36,8 +36,7 @@ final class ProducerExecutor {
     }
 
     private Thread newThread(Runnable work) {
-        Thread created = new Thread(work, "taffrail-producer");
-        created.setDaemon(true);
+        Thread created = Thread.ofPlatform().daemon().name("taffrail-producer").unstarted(work);
         worker = created;
         return created;
     }

@@ -70,9 +70,7 @@ final class NodeProgram {
                                 .filter(line -> line.startsWith("{"))
                                 .findFirst()
                                 .orElseThrow());
-        Thread reader = new Thread(ready, "taffrail-test-node");
-        reader.setDaemon(true);
-        reader.start();
+        Thread.ofPlatform().daemon().name("taffrail-test-node").start(ready);
         try {
             addresses = ready.get(START_PATIENCE.toSeconds(), TimeUnit.SECONDS);
         } catch (ExecutionException | TimeoutException e) {

@@ -99,8 +99,8 @@ public final class QueueWorkerLoop implements TaskStream.Listener {
 
     private void startThreads() {
         for (int i = 0; i < concurrency; i++) {
-            Thread thread = new Thread(this::serve, "taffrail-handler");
-            thread.setDaemon(true);
+            Thread thread =
+                    Thread.ofPlatform().daemon().name("taffrail-handler").unstarted(this::serve);
             threads.add(thread);
             thread.start();
         }
