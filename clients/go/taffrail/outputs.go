@@ -13,16 +13,31 @@ import (
 // A period is the time since some moment, with the first failure of a record from SendAsync in it. The
 // producer's lock guards it.
 type period struct {
-	topic string
+	topic string // empty if the record has missed its transaction
 	err   *Error
 }
 
-func (p *period) note(b *batch) {
+func (p *period) note(topic string, err *Error) {
 	if p.err == nil {
-		p.topic, p.err = b.place.Topic, b.err
-	} else if b.err.MaybeStored {
+		p.topic, p.err = topic, err
+	} else if err.MaybeStored {
 		p.err = p.err.withOutcome(true)
 	}
+}
+
+// noteFailure fails the next flush, and the commits of present consumers and workers. It needs the lock.
+func (p *producer) noteFailure(topic string, err *Error) {
+	p.sinceFlush.note(topic, err)
+	p.sinceFailure.note(topic, err)
+	p.sinceFailure = &period{}
+}
+
+// onLate counts a record that has missed the commit of its transaction as a failed buffered one.
+func (p *producer) onLate(err *Error) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.noteFailure("", err)
+	p.progress.notify()
 }
 
 // outputs makes the commits of one consumer or worker wait for the records that SendAsync has
@@ -42,7 +57,7 @@ func (p *producer) newOutputs() *outputs {
 // noOutputs returns the outputs of a reader, which no failure concerns.
 func (p *producer) noOutputs() *outputs { return &outputs{producer: p, period: &period{}} }
 
-func (o *outputs) isUsed() bool { return o.producer.serial.Load() > 0 }
+func (o *outputs) isUsed() bool { return o.producer.serial.Load() > 0 || o.loss() != nil }
 
 // wait waits for the records that are buffered now, or for the end of the context. After it has
 // returned an error, no further input may be finished.
@@ -69,8 +84,10 @@ func (o *outputs) loss() *Error {
 func (o *outputs) lossLocked() *Error {
 	if o.lost == nil && o.period.err != nil {
 		loss := *o.period.err
-		loss.Message = fmt.Sprintf("buffered records for topic %s have failed, so the input is not committed and will be repeated: %s. To handle such a failure yourself, use Send",
-			o.period.topic, loss.Message)
+		if o.period.topic != "" {
+			loss.Message = fmt.Sprintf("buffered records for topic %s have failed, so the input is not committed and will be repeated: %s. To handle such a failure yourself, use Send",
+				o.period.topic, loss.Message)
+		}
 		o.lost = &loss
 	}
 	return o.lost

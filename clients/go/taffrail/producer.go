@@ -64,9 +64,7 @@ func (p *producer) onDone(b *batch) {
 		p.stats.Failed += int64(b.count)
 	}
 	if b.hasEnded = true; b.err != nil && b.serial != 0 {
-		p.sinceFlush.note(b)
-		p.sinceFailure.note(b)
-		p.sinceFailure = &period{}
+		p.noteFailure(b.place.Topic, b.err)
 	}
 	p.finished = append(p.finished, b)
 	p.finishing.notify()

@@ -56,17 +56,38 @@ type Transaction struct {
 	trace   traceHeader
 	records []*pb.TopicRecords
 	size    int
-	err     error // why it takes no more records
+	err     error // the first of Send
+	ended   bool
+	onLate  func(*Error) // nil unless the transaction has ended and may be committed
 }
 
 // Send copies a record into the transaction. After an error, the transaction cannot be committed.
+//
+// Call it before the handler returns. A record that misses the commit counts as a failed one of
+// [Client.SendAsync], which ends the client's consumers and workers.
 func (t *Transaction) Send(topic string, record Record) error {
 	t.mu.Lock()
+	if t.ended {
+		onLate := t.onLate
+		t.mu.Unlock()
+		return reportLate(topic, onLate)
+	}
 	defer t.mu.Unlock()
 	if t.err == nil {
 		t.err = t.add(topic, &record)
 	}
 	return t.err
+}
+
+// reportLate does not rely on the caller of Send, which may be a goroutine that nobody waits for.
+func reportLate(topic string, onLate func(*Error)) error {
+	const format = "the transaction has ended before a record for topic %s%s: finish all work inside its handler"
+	if onLate == nil {
+		return newError(codes.FailedPrecondition, "", format, topic, "")
+	}
+	err := newError(codes.FailedPrecondition, "", format, topic, ", and may be committed with its input")
+	onLate(err)
+	return err
 }
 
 func (t *Transaction) add(topic string, r *Record) error {
@@ -123,13 +144,25 @@ func (t *Transaction) entryFor(topic string, r *Record) *pb.TopicRecords {
 	return entry
 }
 
-// end returns the records, or the first error of Send.
-func (t *Transaction) end() ([]*pb.TopicRecords, error) {
+// end returns the records to commit, or the first error of Send. Later records go to onLate.
+func (t *Transaction) end(onLate func(*Error)) ([]*pb.TopicRecords, error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	err := t.err
-	t.err = errors.New("taffrail: the transaction has ended")
-	return t.records, err
+	if !t.ended && t.err == nil {
+		t.onLate = onLate
+	}
+	t.ended = true
+	return t.records, t.err
+}
+
+// noteOutcome takes the result of the commit. If nothing is committed, a late record is no loss.
+func (t *Transaction) noteOutcome(err error) {
+	if failure, ok := errors.AsType[*Error](err); err == nil || (ok && failure.MaybeStored) {
+		return
+	}
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.onLate = nil
 }
 
 // inTransaction passes a new transaction to a function that fills and commits it, and ends its spans.
@@ -137,7 +170,7 @@ func (c *Client) inTransaction(ctx context.Context, run func(*Transaction) error
 	tx := &Transaction{ctx: ctx, tracer: c.producer.tracer}
 	err = ErrAbort // stays after a panic
 	defer func() {
-		_, _ = tx.end()
+		_, _ = tx.end(nil)
 		for _, span := range tx.spans {
 			endSend(span, nil, err)
 		}
@@ -205,20 +238,21 @@ func (p *TransactionalProducer) Transact(ctx context.Context, fill func(*Transac
 }
 
 func (p *TransactionalProducer) transact(ctx context.Context, tx *Transaction, fill func(*Transaction) error) error {
-	err := fill(tx)
-	records, refusal := tx.end()
-	if err != nil {
+	if err := fill(tx); err != nil {
 		return err
 	}
+	records, refusal := tx.end(p.writer.client.producer.onLate)
 	if refusal != nil {
 		return refusal
 	}
-	if len(records) == 0 {
-		return p.inTurn(ctx, func() error { return p.writer.takeName(ctx) })
-	}
-	return p.inTurn(ctx, func() error {
+	err := p.inTurn(ctx, func() error {
+		if len(records) == 0 {
+			return p.writer.takeName(ctx)
+		}
 		return p.writer.commit(tx.trace.outgoing(ctx), "", &pb.TransactRequest{Records: records})
 	})
+	tx.noteOutcome(err)
+	return err
 }
 
 // Close waits for a commit in progress, and closes the producer's writer at the coordinator.
@@ -341,11 +375,15 @@ func (s *subscription) awaitPlainSends(ctx context.Context) (err error) {
 
 // transact commits. With ErrAbort, it makes the consumer continue at the group's positions.
 func (c *Consumer) transact(ctx context.Context, w *transactionWriter, tx *Transaction, l *loan) error {
-	records, refusal := tx.end()
+	records, refusal := tx.end(func(late *Error) {
+		c.client.producer.onLate(late)
+		c.subscription.onLoss(c.subscription.outputs.loss()) // no further commit may come to find it
+	})
 	if refusal != nil {
 		return refusal
 	}
 	if err := c.subscription.awaitPlainSends(ctx); err != nil {
+		tx.noteOutcome(ErrAbort)
 		return err
 	}
 	request, memberID := &pb.TransactRequest{Records: records}, ""
@@ -353,7 +391,9 @@ func (c *Consumer) transact(ctx context.Context, w *transactionWriter, tx *Trans
 		request.Positions, memberID = l.span(), in.terms.GetMembership().GetMemberId()
 	})
 	// As in Process, finished records are committed even if the context has ended.
-	if err := w.commit(tx.trace.outgoing(context.WithoutCancel(ctx)), memberID, request); mayGoOn(err) {
+	err := w.commit(tx.trace.outgoing(context.WithoutCancel(ctx)), memberID, request)
+	tx.noteOutcome(err)
+	if mayGoOn(err) {
 		c.client.logger.Warn("taffrail: a commit failed, so the consumer continues at the group's position", "error", err)
 		return ErrAbort
 	} else if err != nil {

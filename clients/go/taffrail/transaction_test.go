@@ -7,6 +7,7 @@ import (
 	"errors"
 	"net"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -183,4 +184,64 @@ func TestATransactionCommitsOnlyTheRecordsThatItsHandlerGot(t *testing.T) {
 	}
 	expectError(t, run(2), nil)
 	expectLeftAt(t, client, topic, 2)
+}
+
+func expectLateSend(t *testing.T, err error) {
+	t.Helper()
+	if err == nil || !strings.Contains(err.Error(), "may be committed with its input") {
+		t.Errorf("want the failure of a late send, got %v", err)
+	}
+}
+
+func TestALateSendEndsAnIdleLoopAlthoughItsErrorIsIgnored(t *testing.T) {
+	client, topic := withTopic(t)
+	ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
+	defer cancel()
+	var senders sync.WaitGroup
+	err := client.NewConsumer([]string{topic}, topic).RunTransactions(ctx, TransactionOptions{}, func(_ context.Context, tx *Transaction, _ []Record) error {
+		senders.Go(func() {
+			for ; ctx.Err() == nil; sleep(ctx, 10*time.Millisecond) {
+				group, err := client.DescribeGroup(ctx, topic)
+				if err == nil && group.Partitions[0].GetPosition().GetPosition().GetOffset() == 3 {
+					_ = sendOne(tx)
+					return
+				}
+			}
+		})
+		return nil
+	})
+	senders.Wait()
+	expectLateSend(t, err)
+	expectError(t, ctx.Err(), nil)
+	expectLateSend(t, client.Flush(t.Context()))
+}
+
+func TestALateSendKeepsOtherConsumersFromCommitting(t *testing.T) {
+	client, topic := withTopic(t)
+	producer := client.NewTransactionalProducer(topic+"-writer", TransactionOptions{})
+	err := client.NewConsumer([]string{topic}, topic).RunTransactions(t.Context(), TransactionOptions{}, func(ctx context.Context, _ *Transaction, _ []Record) error {
+		var kept *Transaction
+		must(0, producer.Transact(ctx, func(tx *Transaction) error { kept = tx; return nil }))
+		_ = sendOne(kept)
+		return ErrStop
+	})
+	expectLateSend(t, err)
+	expectLeftAt(t, client, topic, 0)
+}
+
+func TestASendAfterAFailedTransactionLosesNothing(t *testing.T) {
+	client, topic := withTopic(t)
+	producer := client.NewTransactionalProducer(topic, TransactionOptions{})
+	for _, result := range []error{ErrAbort, nil} { // with nil, the commit fails
+		var kept *Transaction
+		err := producer.Transact(t.Context(), func(tx *Transaction) error {
+			kept = tx
+			must(0, tx.Send(topic+"-missing", Record{}))
+			return result
+		})
+		if err == nil || sendOne(kept) == nil {
+			t.Error("want two errors")
+		}
+		expectError(t, client.Flush(t.Context()), nil)
+	}
 }
