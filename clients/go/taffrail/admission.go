@@ -222,7 +222,7 @@ func (t *topic) refusal(s *submission) *Error {
 	case s.size > t.maxBytes:
 		limit := t.maxBytes + batchHeaderBytes
 		err := newError(codes.InvalidArgument, "BATCH_TOO_LARGE",
-			"%d bytes do not fit into a batch of topic %s, which has %d", s.size, t.name, limit)
+			"a batch of %d bytes with its header exceeds max.message.bytes of topic %s, which is %d", s.size+batchHeaderBytes, t.name, limit)
 		err.Metadata = map[string]string{"limit": strconv.Itoa(limit)}
 		return err
 	case s.pinned && (s.partition < 0 || s.partition >= t.partitions):

@@ -9,6 +9,7 @@ import (
 	"net"
 	"os"
 	"reflect"
+	"regexp"
 	"testing"
 	"time"
 )
@@ -120,5 +121,13 @@ func expectEqual[T any](t *testing.T, got, want T) {
 	t.Helper()
 	if !reflect.DeepEqual(got, want) {
 		t.Errorf("got %v, want %v", got, want)
+	}
+}
+
+func TestABatchThatIsTooLargeNamesItsWholeSizeAndTheSetting(t *testing.T) {
+	client, topic := withTopic(t)
+	_, err := client.Send(t.Context(), topic, Record{Value: make([]byte, 1_048_500)})
+	if err == nil || !regexp.MustCompile(`1048(59|6\d)\d bytes.*max\.message\.bytes.*1048576`).MatchString(err.Error()) {
+		t.Errorf("got %v", err)
 	}
 }

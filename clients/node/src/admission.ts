@@ -202,7 +202,8 @@ function refusal(
 ): TaffrailError | undefined {
   if (size > topic.maxBytes) {
     const limit = String(topic.maxBytes + BATCH_HEADER_BYTES);
-    const message = `${size} bytes do not fit into a batch of topic ${topic.name}, which has ${limit}`;
+    const batch = `a batch of ${size + BATCH_HEADER_BYTES} bytes with its header`;
+    const message = `${batch} exceeds max.message.bytes of topic ${topic.name}, which is ${limit}`;
     return new TaffrailError(message, "INVALID_ARGUMENT", "BATCH_TOO_LARGE", { limit });
   }
   if (partition !== undefined && partition >= topic.partitionCount) {

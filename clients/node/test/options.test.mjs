@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Tests that each option takes effect, or is named in an error.
 import assert from "node:assert/strict";
-import { createPrivateKey } from "node:crypto";
+import { createPrivateKey, randomBytes } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import { inspect } from "node:util";
@@ -272,4 +272,10 @@ test("a failed connection names the client's expired certificate, and keeps its 
     connect(await relay(t, { isDown: true }), given),
     /tlsCertPem expired at 2020-04-01T00:00:00Z: renew it; 127/,
   );
+});
+
+test("a batch that is too large names its whole size and the setting", { skip: !node }, async (t) => {
+  const { client, topic } = await scene(t);
+  const send = async () => client.sendAndWait(topic, { value: randomBytes(1_048_500) });
+  await assert.rejects(send, /1048(59|6\d)\d bytes.*max\.message\.bytes.*1048576/);
 });

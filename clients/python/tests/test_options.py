@@ -232,6 +232,11 @@ class OptionsTest(ConsumerCase):
             with mock.patch.dict(os.environ, {name: "a"}):
                 self.assertIn(f"{name} is ignored", self.warnings("connect", {}))
 
+    def test_a_batch_that_is_too_large_names_its_whole_size_and_the_setting(self):
+        message = r"1048(59|6\d)\d bytes.*max\.message\.bytes.*1048576"
+        with self.assertRaisesRegex(taffrail.TaffrailError, message):
+            self.judge.send_and_wait(self.topic, os.urandom(1_048_500))
+
     def test_exist_ok_fails_only_if_the_topic_keeps_less(self):
         for config in {"retention.ms": "365d"}, {"retention.ms": -1}, {"cleanup.policy": "compact"}:
             with self.assertRaisesRegex(taffrail.TaffrailError, "keeps less"):

@@ -158,7 +158,10 @@ def _refusal(topic: Topic, entry: Entry) -> TaffrailError | None:
         size = len(extra.compressed[1])
     if size > topic.max_bytes:
         limit = topic.max_bytes + BATCH_HEADER_BYTES
-        message = f"{size} bytes do not fit into a batch of topic {topic.name}, which has {limit}"
+        message = (
+            f"a batch of {size + BATCH_HEADER_BYTES} bytes with its header exceeds "
+            f"max.message.bytes of topic {topic.name}, which is {limit}"
+        )
         return TaffrailError(message, "INVALID_ARGUMENT", "BATCH_TOO_LARGE", {"limit": str(limit)})
     if partition is not None and not 0 <= partition < topic.partition_count:
         message = f"topic {topic.name} has no partition {partition}"
