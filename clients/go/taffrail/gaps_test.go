@@ -4,6 +4,8 @@ package taffrail
 
 import (
 	"context"
+	"log/slog"
+	"strings"
 	"testing"
 	"time"
 
@@ -27,6 +29,13 @@ func TestOnlyAReaderOfExistingRecordsPassesAGapAndOnlyBeforeItsFirstRecord(t *te
 	for _, reader := range []*pb.TopicReader{{Start: Latest().proto()}, {Positions: []*pb.GroupPosition{{Partition: 0}}}} {
 		expectEqual(t, status.Code(newGaps(reader).check(gapIn(0))), codes.OutOfRange)
 	}
+}
+
+func TestAReaderWarnsOfAGapThatItPasses(t *testing.T) {
+	var log strings.Builder
+	s := &subscription{gaps: newGaps(&pb.TopicReader{}), logger: slog.New(slog.NewTextHandler(&log, nil))}
+	expectError(t, s.report(gapIn(0)), nil)
+	expectEqual(t, strings.Contains(log.String(), "offset=3 continuing=7"), true)
 }
 
 func TestAReaderFailsAtADeletedOffset(t *testing.T) {

@@ -245,9 +245,7 @@ func (s *subscription) consume(ctx context.Context, stub pb.GroupServiceClient, 
 		if err != nil {
 			return status.Errorf(codes.DataLoss, "a batch of %s-%d is invalid: %v", next.GetTopic(), next.GetPartition(), err)
 		}
-		if s.gaps == nil {
-			s.report(response)
-		} else if err := s.gaps.check(response); err != nil {
+		if err := s.report(response); err != nil {
 			return err
 		}
 		s.mu.Lock()
@@ -262,8 +260,13 @@ func (s *subscription) consume(ctx context.Context, stub pb.GroupServiceClient, 
 	}
 }
 
-// report logs the missing topics and the gaps of a group.
-func (s *subscription) report(response *pb.ConsumeResponse) {
+// report logs missing topics and gaps. It fails at a gap that a reader must not pass.
+func (s *subscription) report(response *pb.ConsumeResponse) error {
+	if s.gaps != nil {
+		if err := s.gaps.check(response); err != nil {
+			return err
+		}
+	}
 	if unknown := response.GetJoined().GetUnknownTopics(); len(unknown) > 0 && !s.hasJoined {
 		s.logger.Warn("taffrail: waiting for topics that do not exist", "topics", unknown)
 		s.health.note(newError(codes.NotFound, "UNKNOWN_TOPIC", "topics %v do not exist", unknown))
@@ -277,6 +280,7 @@ func (s *subscription) report(response *pb.ConsumeResponse) {
 			"topic", next.GetTopic(), "partition", next.GetPartition(),
 			"offset", response.GetExpectedOffset(), "continuing", next.GetPosition().GetOffset())
 	}
+	return nil
 }
 
 // awaitOutputs waits until the requests may be sent. If an output has failed, it removes their positions.

@@ -53,7 +53,7 @@ export class Subscription {
   readonly #stopping = new AbortController();
   readonly #cancellation = new AbortController();
   readonly #outage: Outage;
-  readonly #gaps?: Gaps; // of a reader
+  readonly #gaps: Gaps;
   #streaming?: Promise<void>;
   #stream?: { channel: Channel; heard: number; hasJoined: boolean };
   #heard = -Infinity;
@@ -83,7 +83,7 @@ export class Subscription {
     this.name = terms.membership
       ? `the consumer of group ${terms.membership.groupId}`
       : `the reader of ${terms.reader?.topic}`;
-    this.#gaps = terms.reader && new Gaps(terms.reader);
+    this.#gaps = new Gaps(terms.reader, (message) => this.warn(message));
     this.#outage = new Outage(this.name, this.log);
     this.inbox = new Inbox(terms, autoCommit, {
       lost: (holdings) => this.#lost(holdings),
@@ -311,7 +311,7 @@ export class Subscription {
       stream.heard = performance.now();
       if (stream.hasJoined) this.#reached(stream.heard);
       verify(response, this.inbox.terms);
-      this.#gaps?.check(response);
+      this.#gaps.check(response);
       this.#note(response);
       const { next, batches } = response;
       this.inbox.onResponse(response, next ? decode(next.topic, next.partition, batches) : []);
@@ -336,18 +336,12 @@ export class Subscription {
     this.connection.reached();
   }
 
-  #note({ joined, next, expectedOffset }: ConsumeResponse): void {
+  #note({ joined }: ConsumeResponse): void {
     if (joined?.unknownTopics.length && !this.#hasJoined) {
       this.counters.lastError = `waiting for topics that do not exist: ${joined.unknownTopics.join(", ")}`;
       this.warn(this.counters.lastError);
     }
     if (joined) [this.#hasJoined, this.#silenceMs] = [true, joined.sessionTimeoutMs];
-    if (next && expectedOffset !== undefined && !this.#gaps) {
-      const name = `${next.topic}-${next.partition}`;
-      this.warn(
-        `${name} no longer has offset ${expectedOffset}, so reading continues at ${next.position?.offset}`,
-      );
-    }
   }
 }
 

@@ -10,15 +10,18 @@ import { node, scene } from "./support.mjs";
 const OUT_OF_RANGE = { reason: "OFFSET_OUT_OF_RANGE" };
 const next = (partition) => ({ topic: "t", partition, position: { offset: 7n } });
 const gap = (partition) => ({ next: next(partition), batches: [], expectedOffset: 3n });
-const from = (kind, value) => new Gaps({ start: { at: { case: kind, value } }, positions: [] });
+const warnings = [];
+const warn = (message) => warnings.push(message);
+const from = (kind, value) => new Gaps({ start: { at: { case: kind, value } }, positions: [] }, warn);
 
 test("only a reader that wants existing records passes a gap, and only before its first record", () => {
   for (const gaps of [from("anchor", Anchor.EARLIEST), from("timestampMs", 0n), from("lastRecords", 5n)]) {
     gaps.check({ next: next(0), batches: [{}] });
     gaps.check(gap(1));
+    assert.match(warnings.pop(), /t-1 no longer has offset 3/);
     assert.throws(() => gaps.check(gap(0)), OUT_OF_RANGE);
   }
-  const stored = new Gaps({ positions: [{ partition: 0 }] });
+  const stored = new Gaps({ positions: [{ partition: 0 }] }, warn);
   stored.check(gap(1));
   for (const gaps of [stored, from("anchor", Anchor.LATEST), from("lastRecords", 0n)])
     assert.throws(() => gaps.check(gap(0)), OUT_OF_RANGE);

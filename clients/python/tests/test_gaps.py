@@ -21,7 +21,9 @@ class GapsTest(unittest.TestCase):
         for start in ({"anchor": "ANCHOR_EARLIEST"}, {"timestamp_ms": 0}, {"last_records": 5}):
             gaps = Gaps(ConsumeOpen(reader={"start": start}))
             gaps.check(ConsumeResponse(next={"partition": 0}, batches=[{}]))
-            gaps.check(gap(1))
+            with self.assertLogs("taffrail", "WARNING") as log:
+                gaps.check(gap(1))
+            self.assertIn("no longer has offset 3", log.output[0])
             self.assert_fails_in_partition_0(gaps)
 
     def test_other_readers_pass_no_gap(self):

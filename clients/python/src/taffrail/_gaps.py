@@ -16,7 +16,7 @@ class Gaps:
         self._begun = {each.partition for each in terms.reader.positions}
 
     def check(self, response: ConsumeResponse) -> None:
-        """Logs the gap of a group. Raises if a reader would miss records."""
+        """Logs a gap. Raises instead if a reader would miss records."""
         at = response.next
         if response.batches:
             self._begun.add(at.partition)
@@ -24,18 +24,17 @@ class Gaps:
             return
         name, nearest = f"{at.topic}-{at.partition}", at.position.offset
         expected = response.expected_offset
-        if not self._terms.HasField("reader"):
-            lacks = "ends before" if expected > nearest else "no longer has"
-            LOG.warning(
-                "%s %s offset %d, so reading continues at %d", name, lacks, expected, nearest
-            )
-        elif at.partition in self._begun or not self._follows_log_start():
+        if self._terms.HasField("reader") and (
+            at.partition in self._begun or not self._follows_log_start()
+        ):
             message = (
                 f"cannot read offset {expected}, because {name} "
                 f"{'ends' if expected > nearest else 'begins'} at {nearest}. "
                 "Discard what you have read, and start afresh"
             )
             raise TaffrailError(message, "OUT_OF_RANGE", "OFFSET_OUT_OF_RANGE")
+        lacks = "ends before" if expected > nearest else "no longer has"
+        LOG.warning("%s %s offset %d, so reading continues at %d", name, lacks, expected, nearest)
 
     def _follows_log_start(self) -> bool:
         """Returns whether the start means only records that still exist."""
