@@ -104,7 +104,7 @@ final class DurableLogState {
      * Returns whether recovery point and high watermark are durable for a log that is forced to its
      * end.
      */
-    boolean coverLog(long logEndOffset) {
+    boolean isStoredUpTo(long logEndOffset) {
         LogCheckpointFile now = stored;
         return now.recoveryPoint() == logEndOffset
                 && highWatermark <= Math.max(now.highWatermark(), fsyncedEnd.forcedHighWatermark());

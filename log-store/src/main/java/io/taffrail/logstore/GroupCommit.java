@@ -65,7 +65,7 @@ final class GroupCommit {
     private final Round round;
     private final Outcome outcome;
     private final Clock clock;
-    private final GroupCommitDelay gathering; // used only by the thread that runs a round
+    private final GroupCommitDelay delay; // used only by the thread that runs a round
 
     private final Object lock = new Object();
     private final PriorityQueue<Waiter> waiters =
@@ -83,7 +83,7 @@ final class GroupCommit {
         this.round = round;
         this.outcome = outcome;
         this.clock = clock;
-        this.gathering = new GroupCommitDelay(clock);
+        this.delay = new GroupCommitDelay(clock);
         this.durableEndOffset = durableEndOffset;
     }
 
@@ -110,7 +110,7 @@ final class GroupCommit {
         CompletableFuture<Void> done = new CompletableFuture<>();
         boolean begin;
         synchronized (lock) {
-            if (settledAtOnce(endOffset, done)) {
+            if (completeAtOnce(endOffset, done)) {
                 return done;
             }
             enqueue(new Waiter(endOffset, done));
@@ -131,7 +131,7 @@ final class GroupCommit {
         CompletableFuture<Void> done = new CompletableFuture<>();
         boolean begin;
         synchronized (lock) {
-            if (!settledAtOnce(endOffset, done)) {
+            if (!completeAtOnce(endOffset, done)) {
                 enqueue(new Waiter(endOffset, done));
             }
             begin = !running && !done.isDone();
@@ -172,7 +172,7 @@ final class GroupCommit {
         waiting = waiters.size();
     }
 
-    private boolean settledAtOnce(long endOffset, CompletableFuture<Void> done) {
+    private boolean completeAtOnce(long endOffset, CompletableFuture<Void> done) {
         if (durableEndOffset >= endOffset) {
             done.complete(null);
         } else if (failure != null) {
@@ -214,7 +214,7 @@ final class GroupCommit {
      * caller must run the next round or pass it to the executor.
      */
     private boolean runRound() {
-        gathering.gather(() -> waiting);
+        delay.gather(() -> waiting);
         IOException failed = null;
         long end = 0;
         long beganNanos = clock.nanoTime();
@@ -243,7 +243,7 @@ final class GroupCommit {
                 failure = failed;
                 served.addAll(takeAll());
             }
-            gathering.noteRound(tookNanos, served.size() + waiters.size());
+            delay.noteRound(tookNanos, served.size() + waiters.size());
             others = !waiters.isEmpty();
             running = others;
             lock.notifyAll();
@@ -370,7 +370,7 @@ final class GroupCommit {
      * callers that wait for a higher offset, because records appended there later are different
      * ones. Called within {@link #exclusively}.
      */
-    void cutTo(long endOffset) {
+    void truncateTo(long endOffset) {
         forced(endOffset);
         fail(new IOException("the log was truncated at offset " + endOffset), false);
     }

@@ -42,7 +42,7 @@ final class JournalCopies {
     private Segment segment; // active in the last round of fsync; null before the first
     private long durablePosition; // in that segment: end of the bytes that are durable
     private long coveredPosition; // the same, including pending copies
-    private boolean outrun; // appends came faster than copies, so rounds forced those again
+    private boolean suspended; // appends came faster than copies, so rounds forced those again
     private long copiedEndOffset;
     private int releases;
 
@@ -116,7 +116,7 @@ final class JournalCopies {
             durablePosition = 0;
             coveredPosition = 0;
         }
-        outrun &= active.summary().logBytes() - coveredPosition > JournalRecord.MAX_ENTRIES_BYTES;
+        suspended &= active.summary().logBytes() - coveredPosition > JournalRecord.MAX_ENTRIES_BYTES;
         durablePosition = Math.max(durablePosition, position);
         coveredPosition = Math.max(coveredPosition, position);
     }
@@ -132,11 +132,11 @@ final class JournalCopies {
         long end = active.summary().logBytes();
         long from;
         synchronized (this) {
-            if (active != segment || outrun) {
+            if (active != segment || suspended) {
                 return;
             }
             if (end - durablePosition > JournalRecord.MAX_ENTRIES_BYTES) {
-                outrun = !pending.isEmpty();
+                suspended = !pending.isEmpty();
                 return;
             }
             from = coveredPosition;
@@ -283,7 +283,7 @@ final class JournalCopies {
      * Forgets all copies, before the log is truncated to {@code endOffset}. The caller has forced
      * the log, and holds its lock.
      */
-    void cutTo(long endOffset) {
+    void truncateTo(long endOffset) {
         List<Copy> ended;
         synchronized (this) {
             release();

@@ -41,7 +41,7 @@ public final class LogCheckpoints {
 
     /** Returns whether the log holds no file for appends, and all its claims are durable. */
     public boolean isAtRest() {
-        return atRest && claims.coverLog(segments.endOffset());
+        return atRest && claims.isStoredUpTo(segments.endOffset());
     }
 
     /** Called after each change of the log, on any thread. */
@@ -98,7 +98,7 @@ public final class LogCheckpoints {
             long endOffset = segments.endOffset();
             if (claims.storedRecoveryPoint() != endOffset) {
                 claims.raiseRecoveryPoint(groupCommit.durableEndOffset());
-            } else if (!claims.coverLog(endOffset)) {
+            } else if (!claims.isStoredUpTo(endOffset)) {
                 claims.noteHighWatermark(endOffset);
                 claims.forceNotes();
             }

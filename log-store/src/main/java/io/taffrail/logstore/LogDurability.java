@@ -107,7 +107,7 @@ final class LogDurability {
             return CompletableFuture.completedFuture(null);
         }
         if (endOffset > segments.endOffset()) {
-            return CompletableFuture.failedFuture(cutBelow(endOffset));
+            return CompletableFuture.failedFuture(truncatedBelow(endOffset));
         }
         return copies.flatMap(copied -> copied.whenDurable(endOffset))
                 .orElseGet(() -> groupCommit.whenDurable(endOffset));
@@ -118,13 +118,13 @@ final class LogDurability {
         if (forcesEachAppend() && endOffset > endOffset()) {
             if (endOffset > segments.endOffset()) {
                 // Do not wait: rounds of fsync would repeat forever and never get there.
-                throw cutBelow(endOffset);
+                throw truncatedBelow(endOffset);
             }
             groupCommit.awaitDurable(endOffset);
         }
     }
 
-    private IOException cutBelow(long endOffset) {
+    private IOException truncatedBelow(long endOffset) {
         return new IOException(
                 log.directory()
                         + " was truncated: it ends at offset "
@@ -282,20 +282,20 @@ final class LogDurability {
     // Ends. Each but the last needs the lock, and no round may run.
 
     /** Lowers what is durable, and what the log says so about itself, before a truncation. */
-    void cutTo(long endOffset) throws IOException {
-        copies.ifPresent(copied -> copied.cutTo(endOffset));
-        groupCommit.cutTo(endOffset);
+    void truncateTo(long endOffset) throws IOException {
+        copies.ifPresent(copied -> copied.truncateTo(endOffset));
+        groupCommit.truncateTo(endOffset);
         claims.lowerTo(endOffset);
     }
 
     /** Does the same before all entries are deleted. */
-    void cutAll() throws IOException {
+    void truncateAll() throws IOException {
         if (isJournaled()) {
             segments.forceAll(); // without the key, a power failure would leave holes
-            copies.orElseThrow().cutTo(claims.logStartOffset());
+            copies.orElseThrow().truncateTo(claims.logStartOffset());
         }
         claims.lowerTo(claims.logStartOffset());
-        groupCommit.cutTo(claims.logStartOffset());
+        groupCommit.truncateTo(claims.logStartOffset());
     }
 
     /** Notes that a log which has begun again has nothing to force below {@code offset}. */

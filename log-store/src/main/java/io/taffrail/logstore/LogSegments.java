@@ -256,7 +256,7 @@ final class LogSegments {
      * @param floor lowest log end that is allowed
      * @param lowerClaims called with the new log end before anything is removed
      */
-    void cut(long offset, long floor, ClaimsLowering lowerClaims, Rescue rescue)
+    void truncate(long offset, long floor, ClaimsLowering lowerClaims, Rescue rescue)
             throws IOException {
         forceAll();
         int kept = keptBelow(offset);
@@ -286,9 +286,9 @@ final class LogSegments {
     }
 
     /**
-     * Returns where {@link #cut} at {@code offset} would end the log, without regard to its floor.
+     * Returns where {@link #truncate} at {@code offset} would end the log, without regard to its floor.
      */
-    long endIfCut(long offset) throws IOException {
+    long endIfTruncated(long offset) throws IOException {
         Segment last = current.get(keptBelow(offset) - 1);
         last.acquire();
         try {

@@ -45,7 +45,7 @@ final class LogTruncation {
     private final SegmentContext context;
 
     /** Held inside the log's lock while the log end falls, so the high watermark cannot pass it. */
-    private final Object shortening = new Object();
+    private final Object logEndLock = new Object();
 
     private final AtomicLong truncations = new AtomicLong(); // counts their starts and ends
 
@@ -82,7 +82,7 @@ final class LogTruncation {
 
     /** Implements {@link PartitionLog#advanceHighWatermark}. Does not take the log's lock. */
     void raiseHighWatermark(long offset) {
-        synchronized (shortening) {
+        synchronized (logEndLock) {
             claims.raiseHighWatermark(Math.min(offset, segments.endOffset()));
             writer.producers().transactions().committed(claims.highWatermark());
         }
@@ -108,16 +108,16 @@ final class LogTruncation {
                     }
                     if (offset < segments.endOffset() || !guard.damage().isEmpty()) {
                         long endOffset = Math.min(offset, segments.endOffset());
-                        shorten(() -> cut(endOffset, floor, rescue, met));
+                        shorten(() -> truncate(endOffset, floor, rescue, met));
                     }
                 });
         met.forEach(log::foundDamage);
         return segments.endOffset();
     }
 
-    private void cut(long offset, long floor, LogSegments.Rescue rescue, List<DamagedRange> met)
+    private void truncate(long offset, long floor, LogSegments.Rescue rescue, List<DamagedRange> met)
             throws IOException {
-        segments.cut(offset, floor, durability::cutTo, rescue);
+        segments.truncate(offset, floor, durability::truncateTo, rescue);
         epochs.truncateFromEnd(segments.endOffset());
         epochs.persist();
         writer.restoreProducers(
@@ -144,7 +144,7 @@ final class LogTruncation {
     private void restartAt(RestartPoint leader, ProducerStates restarted, LogSegments.Rescue rescue)
             throws IOException {
         long offset = leader.offset();
-        durability.cutAll();
+        durability.truncateAll();
         segments.deleteAll(offset, restarted, rescue);
         claims.restartAt(leader); // after a crash from here on, the log is empty and begins there
         segments.beginAt(offset);
@@ -183,7 +183,7 @@ final class LogTruncation {
     }
 
     private void shorten(LogGuard.Change change) throws IOException {
-        synchronized (shortening) {
+        synchronized (logEndLock) {
             tail.ifPresent(LogTail::clear);
             truncations.incrementAndGet();
             try {

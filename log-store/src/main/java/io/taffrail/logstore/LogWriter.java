@@ -39,7 +39,7 @@ final class LogWriter {
     private volatile ProducerStates producers; // expiry does not take the log's lock
 
     /** Log end before the write in progress, if that has entries of transactions. */
-    private volatile long unnotedOffset = Long.MAX_VALUE;
+    private volatile long writeStartOffset = Long.MAX_VALUE;
 
     /**
      * @param tail keeps recent appends in memory
@@ -206,7 +206,7 @@ final class LogWriter {
         Segment active = segments.active();
 
         if (hasTransactions(headers)) {
-            unnotedOffset = active.endOffset();
+            writeStartOffset = active.endOffset();
         }
         try {
             active.append(bytes, headers);
@@ -217,7 +217,7 @@ final class LogWriter {
             active.discardUnfinishedWrite();
             throw e;
         } finally {
-            unnotedOffset = Long.MAX_VALUE;
+            writeStartOffset = Long.MAX_VALUE;
         }
         for (ByteBuffer written : bytes) {
             written.rewind();
@@ -237,7 +237,7 @@ final class LogWriter {
     /** Returns what readers of committed records may see. Needs no lock. */
     Visibility visibility(long highWatermark) {
         // The log end moves before the state does, and the high watermark can follow it at once.
-        long noted = Math.min(highWatermark, unnotedOffset);
+        long noted = Math.min(highWatermark, writeStartOffset);
         return producers.transactions().visibility(noted);
     }
 

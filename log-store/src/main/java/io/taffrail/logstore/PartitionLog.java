@@ -91,7 +91,7 @@ public final class PartitionLog implements AutoCloseable {
     private final KeptEntries kept;
     private final LogCheckpoints checkpoints;
     private final LogChanges changes;
-    private final LogTruncation shortening;
+    private final LogTruncation truncation;
     private final CompactableLog compactable;
     private final CompactionNeed compactionNeed = new CompactionNeed(this);
     private final AtomicReference<LogPin> pin = new AtomicReference<>(); // null if there is none
@@ -143,7 +143,7 @@ public final class PartitionLog implements AutoCloseable {
         this.segments = new LogSegments(context, recovered.segments());
         this.epochs = recovered.epochs();
         this.tail = environment.tail().map(buffer -> new LogTail(buffer, claims::highWatermark));
-        this.durability = new LogDurability(this, environment, segments, claims, new Parts());
+        this.durability = new LogDurability(this, environment, segments, claims, new DurabilityOwner());
         this.writer =
                 new LogWriter(
                         environment,
@@ -171,7 +171,7 @@ public final class PartitionLog implements AutoCloseable {
         this.checkpoints =
                 new LogCheckpoints(guard, files, durability.rounds(), segments, claims, tail);
         this.changes = new LogChanges(this, guard, segments, durability, aborts);
-        this.shortening =
+        this.truncation =
                 new LogTruncation(
                         this,
                         files,
@@ -562,7 +562,7 @@ public final class PartitionLog implements AutoCloseable {
         LeaderAppend append =
                 new LeaderAppend(context.partition(), leaderEpoch, environment.clock());
         return changes.run(() -> {
-            boolean holds = openTransaction(id).map(open -> holds(open, share)).orElse(true);
+            boolean holds = openTransaction(id).map(open -> matchesShare(open, share)).orElse(true);
             append.mark(
                     TransactionMarkers.of(
                             id.writerId(), id.number(), holds ? share.recordCount() : 0));
@@ -595,7 +595,7 @@ public final class PartitionLog implements AutoCloseable {
         });
     }
 
-    private boolean holds(OpenTransactionPart open, ConfirmedShare share) {
+    private boolean matchesShare(OpenTransactionPart open, ConfirmedShare share) {
         return open.firstOffset() <= share.lastOffset()
                 && share.lastOffset() <= open.lastOffset()
                 && epochOf(share.lastOffset()).equals(OptionalInt.of(share.leaderEpoch()));
@@ -653,7 +653,7 @@ public final class PartitionLog implements AutoCloseable {
         return isClosed() ? LogListener.NONE : environment.listener();
     }
 
-    private final class Parts implements LogDurability.Owner {
+    private final class DurabilityOwner implements LogDurability.Owner {
         @Override
         public LogGuard guard() {
             return guard;
@@ -847,7 +847,7 @@ public final class PartitionLog implements AutoCloseable {
      */
     public void advanceHighWatermark(long offset) {
         long before = highWatermark();
-        shortening.raiseHighWatermark(offset);
+        truncation.raiseHighWatermark(offset);
         if (highWatermark() != before) {
             reportChange();
         }
@@ -969,7 +969,7 @@ public final class PartitionLog implements AutoCloseable {
 
     long truncateTo(long offset, TruncationReason reason, LogSegments.Rescue rescue)
             throws IOException {
-        return shortening.truncateTo(offset, reason, rescue);
+        return truncation.truncateTo(offset, reason, rescue);
     }
 
     /**
@@ -978,7 +978,7 @@ public final class PartitionLog implements AutoCloseable {
      * log start, the log cannot be truncated there. Blocks.
      */
     public long endIfTruncated(long offset) throws IOException {
-        return segments.endIfCut(Math.min(offset, logEndOffset()));
+        return segments.endIfTruncated(Math.min(offset, logEndOffset()));
     }
 
     /**
@@ -1000,7 +1000,7 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     void restartAt(RestartPoint leader, LogSegments.Rescue rescue) throws IOException {
-        shortening.restartAt(leader, rescue);
+        truncation.restartAt(leader, rescue);
     }
 
     /**
@@ -1048,7 +1048,7 @@ public final class PartitionLog implements AutoCloseable {
      */
     public void limitTombstoneHorizon() throws IOException {
         if (tombstoneHorizon() > logEndOffset()) {
-            shortening.limitTombstoneHorizon();
+            truncation.limitTombstoneHorizon();
         }
     }
 
@@ -1078,7 +1078,7 @@ public final class PartitionLog implements AutoCloseable {
 
     /** Returns a number that changes when the log is truncated or restarted. */
     long generation() {
-        return shortening.generation();
+        return truncation.generation();
     }
 
     /**

@@ -181,7 +181,7 @@ class GroupCommitTest {
                 .isInstanceOf(IOException.class)
                 .hasMessageContaining("of the test");
         assertThat(commit.whenDurable(2)).isCompletedExceptionally();
-        commit.exclusively(() -> commit.cutTo(0));
+        commit.exclusively(() -> commit.truncateTo(0));
         assertThat(rounds).hasValue(1);
     }
 
@@ -229,8 +229,8 @@ class GroupCommitTest {
         CompletableFuture<Void> kept = commit.whenDurable(5);
         CompletableFuture<Void> cut = commit.whenDurable(6);
         GroupCommit other = new GroupCommit(threads, appended::get, IGNORED, Clock.SYSTEM, 0);
-        other.exclusively(() -> other.cutTo(5));
-        commit.cutTo(5);
+        other.exclusively(() -> other.truncateTo(5));
+        commit.truncateTo(5);
         assertThat(kept).isCompleted();
         assertThat(cut).isCompletedExceptionally();
         appended.set(6);

@@ -461,17 +461,17 @@ public final class Journal {
     }
 
     private void stop(IOException cause) {
-        boolean passes = cause instanceof ResourceExhaustedException;
+        boolean isTransient = cause instanceof ResourceExhaustedException;
         synchronized (lock) {
             if (state != State.RUNNING && state != State.PAUSED && state != State.ERASING) {
                 return;
             }
-            state = passes ? State.PAUSED : State.FAILED;
+            state = isTransient ? State.PAUSED : State.FAILED;
         }
         LOG.warn(
                 "cannot write the journal in {}, so each log has its own fsyncs until {}: {}",
                 directory,
-                passes ? "there is room again" : "the node is restarted",
+                isTransient ? "there is room again" : "the node is restarted",
                 cause.getMessage());
     }
 

@@ -207,13 +207,13 @@ public final class LogRecovery {
             long base = bases.get(i);
             if (!segments.isEmpty() && base != endOffset) {
                 if (base < endOffset) {
-                    setAside(
+                    ignoreSegment(
                             base,
                             "it overlaps the segment before it, which ends at offset " + endOffset);
                     continue;
                 }
                 if (endOffset >= knownEndOffset) {
-                    cutSegments(bases.subList(i, bases.size()));
+                    deleteSegments(bases.subList(i, bases.size()));
                     break;
                 }
                 damaged(
@@ -230,12 +230,12 @@ public final class LogRecovery {
             }
             Optional<Long> next =
                     i + 1 < bases.size() ? Optional.of(bases.get(i + 1)) : Optional.empty();
-            Optional<SegmentSummary> trusted = trusted(base);
+            Optional<SegmentSummary> trusted = trustedSummary(base);
             if (trusted.isPresent()) {
                 open(base, trusted.get());
                 trustedEndOffset = endOffset;
             } else if (scan(base, next)) {
-                cutSegments(bases.subList(i + 1, bases.size()));
+                deleteSegments(bases.subList(i + 1, bases.size()));
                 break;
             }
         }
@@ -281,7 +281,7 @@ public final class LogRecovery {
      * Returns the summary of a segment that was closed and completely forced. Returns empty if the
      * segment must be scanned.
      */
-    private Optional<SegmentSummary> trusted(long base) throws IOException {
+    private Optional<SegmentSummary> trustedSummary(long base) throws IOException {
         if (!segments.isEmpty() && trustedEndOffset != base) {
             // Once a segment was scanned, all later ones are scanned too. So the leader epochs of
             // trusted and of scanned segments meet at one boundary.
@@ -335,12 +335,12 @@ public final class LogRecovery {
             return false;
         }
         if (!tail.runsPastTheEnd()) {
-            suspect();
+            markTailSuspect();
         }
         if (tail.holdsEntries() || endOffset < committedEndOffset()) {
-            keep(scan, tail);
+            saveTornTail(scan, tail);
         }
-        cut(scan, tail);
+        truncateTail(scan, tail);
         notes.add("removed " + tail.bytes() + " bytes of a torn tail: " + where);
         return true;
     }
@@ -368,14 +368,14 @@ public final class LogRecovery {
     }
 
     /** Called before a truncation, because the next recovery finds no trace of it. */
-    private void suspect() throws IOException {
+    private void markTailSuspect() throws IOException {
         if (journal.ofNode() && flush == FlushPolicy.COMMIT && !cutMayHaveBeenAcknowledged) {
             LossSuspicion.TAIL_TRUNCATED.mark(files(), context.directory());
         }
         cutMayHaveBeenAcknowledged = true;
     }
 
-    private void keep(SegmentScan scan, BadTail tail) throws IOException {
+    private void saveTornTail(SegmentScan scan, BadTail tail) throws IOException {
         Path copy = context.directory().resolve("torn-tail");
         BackgroundDiskBudget room = tail.bytes() <= SMALL_TAIL_BYTES ? bytes -> {} : context.room();
         try {
@@ -427,7 +427,7 @@ public final class LogRecovery {
         }
     }
 
-    private void cut(SegmentScan scan, BadTail tail) throws IOException {
+    private void truncateTail(SegmentScan scan, BadTail tail) throws IOException {
         bytesCut += tail.bytes();
         try (var file = files().open(scan.path(), FileSystem.OpenMode.READ_WRITE)) {
             file.truncate(tail.position());
@@ -439,13 +439,13 @@ public final class LogRecovery {
      * Deletes segments that follow a torn tail or do not continue the log. Nothing in them is known
      * to have been durable (P20).
      */
-    private void cutSegments(List<Long> bases) throws IOException {
+    private void deleteSegments(List<Long> bases) throws IOException {
         for (int i = bases.size() - 1; i >= 0; i--) {
             Path file = context.file(bases.get(i), SegmentContext.LOG_SUFFIX);
             long bytes = files().size(file);
             bytesCut += bytes;
             if (bytes > 0) {
-                suspect();
+                markTailSuspect();
             }
             notes.add(
                     "deleted "
@@ -457,7 +457,7 @@ public final class LogRecovery {
         }
     }
 
-    private void setAside(long base, String why) {
+    private void ignoreSegment(long base, String why) {
         Path file = context.file(base, SegmentContext.LOG_SUFFIX);
         damage.add(new DamagedRange(Kind.CORRUPT, base, base, file + " is ignored: " + why));
     }
@@ -543,7 +543,7 @@ public final class LogRecovery {
         // Without indexes or a clean stop, the process may have died before the fsync of a
         // truncation.
         boolean wasClosed =
-                isAsItWasLeft()
+                neededNoRepair()
                         && (!scanned.contains(active)
                                 || cleanEndOffset.equals(OptionalLong.of(endOffset)));
         for (Segment segment : segments) {
@@ -562,7 +562,7 @@ public final class LogRecovery {
         files().syncDirectory(context.directory());
     }
 
-    private boolean isAsItWasLeft() {
+    private boolean neededNoRepair() {
         return hasCheckpoint && notes.isEmpty() && damage.isEmpty();
     }
 
@@ -573,7 +573,7 @@ public final class LogRecovery {
     private void storeClaims(Segment active, LeaderEpochs epochs) throws IOException {
         boolean hasGrown = endOffset > checkpoint.recoveryPoint();
         boolean keepsKey =
-                isAsItWasLeft()
+                neededNoRepair()
                         && flush == FlushPolicy.COMMIT
                         && checkpoint.dependsOnJournal()
                         && checkpoint.recoveryPoint() >= active.baseOffset()
