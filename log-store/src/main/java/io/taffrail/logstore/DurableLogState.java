@@ -21,24 +21,83 @@ import org.slf4j.LoggerFactory;
  * about the disk is written only once it is true. Before entries are removed, the claims about them
  * are lowered.
  *
- * <p>Any thread may read. Changes need the log's lock, except that a round of fsync changes the
- * recovery point, the journal key and {@code fsynced-end} without it, as does a checkpoint between
- * two rounds, and that the high watermark rises without it.
+ * <p>The order matters because recovery believes the files. Suppose that the recovery point is 140
+ * and a follower must truncate its log to 120. If it truncated the segment first and then crashed,
+ * the next opening would find a log that ends at 120, and report 120 to 139 as lost. So {@link
+ * #lowerTo} stores 120 first. A crash after that leaves a log that is only too long, and the
+ * follower truncates it again. A recovery point that is too low is safe: recovery verifies more.
+ *
+ * <p>Any thread may read. Changes need the log's lock, with two exceptions. The high watermark
+ * rises without it. And a round of fsync, or a checkpoint between two rounds, changes the recovery
+ * point, the journal key and {@code fsynced-end} without it.
+ *
+ * <p>The invariants below hold between changes of a log that has not failed and awaits no repair.
  */
 final class DurableLogState {
     private static final Logger LOG = LoggerFactory.getLogger(DurableLogState.class);
 
     private final SegmentContext context;
+
+    /**
+     * Newer claims than those in the checkpoint. Writing them is cheap, because it needs no fsync.
+     *
+     * <p>Invariant: its offset is at most the forced end, and its high watermark is at most {@link
+     * #highWatermark}.
+     */
     private final FsyncedEnd fsyncedEnd;
+
+    /**
+     * Stored before the recovery point rises, because recovery does not scan older segments for
+     * their epochs.
+     */
     private final LeaderEpochs epochs;
 
+    /**
+     * Offset below which the segments are known to be forced. It follows the forced end only now
+     * and then, as at a checkpoint or after a roll, because storing it costs fsyncs of its own.
+     *
+     * <p>Invariant: it is at most the log end.
+     */
     private volatile long recoveryPoint;
+
+    /**
+     * First offset that can be read.
+     *
+     * <p>Invariant: it equals the stored log start, so deleted records do not come back after a
+     * crash. It is at most the high watermark, and at most the forced end.
+     */
     private volatile long logStartOffset;
+
+    /**
+     * Offset below which all records are committed. Only a truncation or a restart of the log
+     * lowers it.
+     *
+     * <p>Invariant: it is at most the log end.
+     */
     private volatile long highWatermark;
+
+    /**
+     * Offset below which compaction may have dropped tombstones. It may lie above the log end,
+     * because a new replica takes it from the leader before it copies the entries (P22).
+     */
     private volatile long tombstoneHorizon;
+
+    /**
+     * Offset below which everything was compacted.
+     *
+     * <p>Invariant: it is at most the log end. It may lie above the high watermark, which a crash
+     * can set back.
+     */
     private volatile long compactedEndOffset;
 
     private volatile TombstoneAges tombstoneAges;
+
+    /**
+     * Contents of the file {@code checkpoint}, as last written.
+     *
+     * <p>Invariant: none of its offsets is above the field of the same name, and its high watermark
+     * is at most its recovery point.
+     */
     private volatile LogCheckpointFile stored;
 
     DurableLogState(
@@ -101,8 +160,8 @@ final class DurableLogState {
     }
 
     /**
-     * Returns whether recovery point and high watermark are durable for a log that is forced to its
-     * end.
+     * Returns whether the stored recovery point is {@code logEndOffset}, and the high watermark is
+     * on disk too.
      */
     boolean isStoredUpTo(long logEndOffset) {
         LogCheckpointFile now = stored;
@@ -134,6 +193,8 @@ final class DurableLogState {
      * was and the call may be repeated.
      */
     synchronized void raiseLogStart(long offset) throws IOException {
+        check(logStartOffset <= offset, "log start %d would fall to %d", logStartOffset, offset);
+        check(offset <= highWatermark, "log start %d > high watermark %d", offset, highWatermark);
         write(offset, stored.journalKey());
         logStartOffset = offset;
     }
@@ -321,7 +382,8 @@ final class DurableLogState {
     }
 
     /**
-     * Checks that no claim promises more than an intact log has, and no file more than the memory.
+     * Checks that no claim goes beyond the log, and that no stored claim goes beyond the one in
+     * memory.
      */
     void checkAgainst(long logEndOffset, GroupCommit rounds) {
         atMost("high watermark", highWatermark, "log end", logEndOffset);

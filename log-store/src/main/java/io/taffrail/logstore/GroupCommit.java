@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import static io.taffrail.model.Invariants.check;
+
 import io.taffrail.logstore.files.TooManyOpenFilesException;
 import io.taffrail.model.Clock;
 import java.io.IOException;
@@ -21,6 +23,11 @@ import org.slf4j.LoggerFactory;
  * was appended before it began, and then completes the callers whose offsets it covered. Callers
  * that come during a round are served by the next one. Rounds never overlap, and appends never wait
  * for one. Thread-safe.
+ *
+ * <p>For example, caller A appends up to offset 10 and waits, so a round begins. During its fsync,
+ * B appends up to 20 and C up to 30. The round completes only A: the fsync may have written the
+ * records of B and C too, but nothing proves that. The second round completes both, so three
+ * appends have cost two fsyncs.
  *
  * <p>If no round is running, a caller that waits runs the round itself, so that a single appender
  * needs no hand-over between threads. If more callers wait when that round ends, a thread of the
@@ -67,14 +74,47 @@ final class GroupCommit {
     private final Clock clock;
     private final GroupCommitDelay delay; // used only by the thread that runs a round
 
+    /** Guards all changes of the fields below. Never held during a round. */
     private final Object lock = new Object();
+
+    /**
+     * Callers that wait, the lowest offset first.
+     *
+     * <p>Invariant: each waits for an offset above {@link #durableEndOffset}. While there is one,
+     * {@link #running} or {@link #scheduled} is set, so no caller is forgotten.
+     */
     private final PriorityQueue<Waiter> waiters =
             new PriorityQueue<>((a, b) -> Long.compare(a.endOffset, b.endOffset));
-    private volatile int waiting; // number of waiters, for reading without the lock
+
+    /** Invariant: this is the size of {@link #waiters}. It can be read without the lock. */
+    private volatile int waiting;
+
+    /**
+     * Whether a thread has the sole right to run a round or an exclusive action. Only that thread
+     * clears it, or passes the right on to the executor.
+     */
     private boolean running;
-    private boolean scheduled; // the executor was asked to run rounds and has not started yet
-    private boolean postponed; // the last round was, and this was logged
+
+    /** Whether the executor was asked to run rounds and has not started yet. */
+    private boolean scheduled;
+
+    /**
+     * Whether the last round lacked a file descriptor. Only the first such round in a row logs a
+     * warning.
+     */
+    private boolean postponed;
+
+    /**
+     * Error that ended the rounds for good, or null.
+     *
+     * <p>Invariant: once it is set, it is never cleared, and no caller waits.
+     */
     private IOException failure;
+
+    /**
+     * The log's forced end: the segments are forced below it. Copies in the journal do not count
+     * here. Only a truncation or a restart of the log lowers it.
+     */
     private volatile long durableEndOffset;
 
     GroupCommit(
@@ -99,6 +139,28 @@ final class GroupCommit {
     boolean isSettled() {
         synchronized (lock) {
             return !running && failure == null;
+        }
+    }
+
+    /** Checks the invariants of the fields. They hold at any time, also after a failure. */
+    void checkInvariants() {
+        synchronized (lock) {
+            check(
+                    waiting == waiters.size(),
+                    "%d callers are counted, but %d wait",
+                    waiting,
+                    waiters.size());
+            if (waiters.isEmpty()) {
+                return;
+            }
+            long lowest = waiters.peek().endOffset;
+            check(
+                    durableEndOffset < lowest,
+                    "a caller waits for %d, but the forced end is %d",
+                    lowest,
+                    durableEndOffset);
+            check(failure == null, "a caller waits although the log has failed");
+            check(running || scheduled, "a caller waits, but no round runs or is scheduled");
         }
     }
 
@@ -172,6 +234,10 @@ final class GroupCommit {
         waiting = waiters.size();
     }
 
+    /**
+     * Completes {@code done} if it needs no round, and returns whether it did. The caller holds the
+     * lock.
+     */
     private boolean completeAtOnce(long endOffset, CompletableFuture<Void> done) {
         if (durableEndOffset >= endOffset) {
             done.complete(null);
@@ -233,7 +299,7 @@ final class GroupCommit {
         }
         long tookNanos = clock.nanoTime() - beganNanos;
         List<Waiter> served = new ArrayList<>();
-        boolean others;
+        boolean moreWait;
         synchronized (lock) {
             postponed = false;
             if (failed == null) {
@@ -244,19 +310,18 @@ final class GroupCommit {
                 served.addAll(takeAll());
             }
             delay.noteRound(tookNanos, served.size() + waiters.size());
-            others = !waiters.isEmpty();
-            running = others;
+            moreWait = !waiters.isEmpty();
+            running = moreWait;
             lock.notifyAll();
         }
         if (failed == null) {
             outcome.durable(end);
-            served.forEach(waiter -> waiter.done.complete(null));
+            completeAll(served);
         } else {
             outcome.failed(failed);
-            IOException cause = failed;
-            served.forEach(waiter -> waiter.done.completeExceptionally(cause));
+            failAll(served, failed);
         }
-        return others;
+        return moreWait;
     }
 
     /** Runs the round again after a pause. No round counts as running until then. */
@@ -362,7 +427,7 @@ final class GroupCommit {
             durableEndOffset = endOffset;
             served = takeServed(endOffset);
         }
-        served.forEach(waiter -> waiter.done.complete(null));
+        completeAll(served);
     }
 
     /**
@@ -388,7 +453,21 @@ final class GroupCommit {
             }
             told = takeAll();
         }
-        told.forEach(waiter -> waiter.done.completeExceptionally(cause));
+        failAll(told, cause);
+    }
+
+    // Completing a future runs the caller's code, so these two are called without the lock.
+
+    private static void completeAll(List<Waiter> served) {
+        for (Waiter waiter : served) {
+            waiter.done.complete(null);
+        }
+    }
+
+    private static void failAll(List<Waiter> told, IOException cause) {
+        for (Waiter waiter : told) {
+            waiter.done.completeExceptionally(cause);
+        }
     }
 
     private List<Waiter> takeServed(long endOffset) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore;
 
+import static io.taffrail.model.Invariants.check;
+
 import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.journal.JournalRecord;
 import io.taffrail.logstore.segment.Segment;
@@ -24,7 +26,15 @@ import org.slf4j.LoggerFactory;
  * Copies of a log's newest entries in the journal (P25). A copy always continues bytes that are
  * forced or copied, in the same segment. So the log is durable up to its last durable copy, and the
  * name of that segment is durable too. Entries that are not copied need a round of {@link
- * GroupCommit}. Thread-safe; futures are completed without this object's lock.
+ * GroupCommit}.
+ *
+ * <p>For example, a round has forced the active segment up to position 8,000. An append of 500
+ * bytes is copied, so the covered position is 8,500. When the journal has forced that copy, the
+ * durable position is 8,500 too. Suppose that the journal is full and refuses the next 500 bytes,
+ * but has room again for the 500 after them. A copy of only those would leave a hole after a
+ * replay, so the copy has all bytes from 8,500 to 9,500.
+ *
+ * <p>Thread-safe; futures are completed without this object's lock.
  */
 final class JournalCopies {
     private static final Logger LOG = LoggerFactory.getLogger(JournalCopies.class);
@@ -34,16 +44,56 @@ final class JournalCopies {
     private final GroupCommit groupCommit;
     private final Runnable onDurable;
     private final Link link = new Link(this);
+
+    /** End offset of the last durable copy, or 0 if there is none since the last truncation. */
     private volatile long durableEndOffset;
+
     private JournalRecord.Log log; // needs the log's lock; null before the first copy
 
-    // Guarded by this
+    // The fields below are guarded by this.
+
+    /**
+     * Copies that wait for the journal's fsync, the oldest first.
+     *
+     * <p>Invariant: their end offsets do not fall, and none is below {@link #durableEndOffset}.
+     */
     private final Deque<Copy> pending = new ArrayDeque<>(0);
-    private Segment segment; // active in the last round of fsync; null before the first
-    private long durablePosition; // in that segment: end of the bytes that are durable
-    private long coveredPosition; // the same, including pending copies
-    private boolean suspended; // appends came faster than copies, so rounds forced those again
+
+    /**
+     * The only segment whose appends may be copied: the one that was active in the last round of
+     * fsync. It is null before the first round, and from a truncation or a failed copy until the
+     * next round.
+     */
+    private Segment segment;
+
+    /** Position in {@link #segment} below which all bytes are forced or have a durable copy. */
+    private long durablePosition;
+
+    /**
+     * Position in {@link #segment} where the next copy begins.
+     *
+     * <p>Invariant: it is at least {@link #durablePosition}. The bytes between the two are in
+     * pending copies.
+     */
+    private long coveredPosition;
+
+    /**
+     * Whether copying has stopped because appends came faster than the journal forced them. Such a
+     * log needs its own rounds anyway, so copies would only write its bytes twice. Copying resumes
+     * after a round that had few new bytes.
+     */
+    private boolean suspended;
+
+    /**
+     * End offset of the last copy. The log must be forced up to here before the journal may free
+     * its records.
+     */
     private long copiedEndOffset;
+
+    /**
+     * Number of calls of {@link #release}. If it changes during a {@link #force}, a failure of that
+     * force is harmless, because the copies are no longer needed.
+     */
     private int releases;
 
     /**
@@ -59,8 +109,11 @@ final class JournalCopies {
 
         @Override
         public CompletableFuture<Void> force() {
-            return copies.map(JournalCopies::force)
-                    .orElseGet(() -> CompletableFuture.completedFuture(null));
+            Optional<JournalCopies> open = copies;
+            if (open.isEmpty()) {
+                return CompletableFuture.completedFuture(null);
+            }
+            return open.get().force();
         }
     }
 
@@ -86,7 +139,10 @@ final class JournalCopies {
 
         @Override
         public void failed() {
-            forceInstead(this).ifPresent(forced -> completeLike(forced, done));
+            Optional<CompletableFuture<Void>> forced = forceInstead(this);
+            if (forced.isPresent()) {
+                completeLike(forced.get(), done);
+            }
         }
     }
 
@@ -109,6 +165,23 @@ final class JournalCopies {
         return durableEndOffset;
     }
 
+    /** Checks the invariants of the positions, and of the oldest pending copy. */
+    synchronized void checkInvariants() {
+        check(
+                durablePosition <= coveredPosition,
+                "durable position %d > covered position %d",
+                durablePosition,
+                coveredPosition);
+        if (!pending.isEmpty()) {
+            long oldest = pending.getFirst().endOffset;
+            check(
+                    durableEndOffset <= oldest,
+                    "end of durable copies %d > end of a pending copy %d",
+                    durableEndOffset,
+                    oldest);
+        }
+    }
+
     /** Called after a round of fsync has forced the log up to a position in a segment. */
     synchronized void forced(Segment active, long position) {
         if (active != segment) {
@@ -116,7 +189,9 @@ final class JournalCopies {
             durablePosition = 0;
             coveredPosition = 0;
         }
-        suspended &= active.summary().logBytes() - coveredPosition > JournalRecord.MAX_ENTRIES_BYTES;
+        if (active.summary().logBytes() - coveredPosition <= JournalRecord.MAX_ENTRIES_BYTES) {
+            suspended = false;
+        }
         durablePosition = Math.max(durablePosition, position);
         coveredPosition = Math.max(coveredPosition, position);
     }
@@ -226,6 +301,10 @@ final class JournalCopies {
         return true;
     }
 
+    /**
+     * Asks for a round of fsync in place of a copy that failed. Returns empty if the copy no longer
+     * counts.
+     */
     private synchronized Optional<CompletableFuture<Void>> forceInstead(Copy copy) {
         if (!pending.remove(copy)) {
             return Optional.empty();
@@ -250,22 +329,25 @@ final class JournalCopies {
         return pending.isEmpty() ? Duration.ZERO : journal.outstanding();
     }
 
+    /** Forces the log up to its last copy, so that the journal can free its records. */
     private synchronized CompletableFuture<Void> force() {
-        int before = releases;
+        int releasesBefore = releases;
         return groupCommit
                 .whenDurable(copiedEndOffset)
-                .exceptionallyCompose(failure ->
-                        wasReleasedSince(before)
-                                ? CompletableFuture.completedFuture(null)
-                                : CompletableFuture.failedFuture(failure));
+                .exceptionallyCompose(failure -> failUnlessReleased(failure, releasesBefore));
     }
 
-    private synchronized boolean wasReleasedSince(int before) {
-        return releases != before;
+    private synchronized CompletableFuture<Void> failUnlessReleased(
+            Throwable failure, int releasesBefore) {
+        if (releases != releasesBefore) {
+            return CompletableFuture.completedFuture(null);
+        }
+        return CompletableFuture.failedFuture(failure);
     }
 
     /**
-     * Called when the log is closed. The journal must still hear of copies that were never forced.
+     * Unlinks a closed log from the journal. A log with copies above its forced end stays linked,
+     * so that the next checkpoint fails to force it and keeps those records.
      */
     synchronized void closed() {
         if (copiedEndOffset <= groupCommit.durableEndOffset()) {

@@ -6,8 +6,8 @@ import java.util.Optional;
 
 /**
  * Checkpoints of one log, which tell the next opening what was durable and committed (P17). A log
- * in use stores its progress. A log that has become quiet is put to rest, and then needs nothing
- * until {@link LogListener#changed}.
+ * in use stores its recovery point and high watermark. An idle log is put to rest: it is forced and
+ * closes its files, and needs no further checkpoint until {@link LogListener#changed}.
  *
  * <p>For one thread at a time. Methods block, but not for a file descriptor, because perhaps only
  * the checkpoint of another log can release one.
@@ -20,9 +20,14 @@ public final class LogCheckpoints {
     private final DurableLogState claims;
     private final Optional<LogTail> tail;
 
-    private volatile boolean atRest = true; // no change since the files were released
+    /** Whether the log has not changed since its files were released. */
+    private volatile boolean atRest = true;
+
+    /** Whether {@link #rest} is forcing the log. */
     private volatile boolean comingToRest;
-    private long lastEndOffset = -1; // log end at the last call of storeOrRest
+
+    /** Log end at the last call of {@link #storeOrRest}. A log that still ends there is idle. */
+    private long lastEndOffset = -1;
 
     LogCheckpoints(
             LogGuard guard,
@@ -55,7 +60,8 @@ public final class LogCheckpoints {
      * Called at the start of a round of fsync, on its thread. Notes the end of the round before.
      */
     void roundBegins() throws IOException {
-        if (!comingToRest) { // otherwise the kernel would write the page long after the log rests
+        // The note is not forced. The kernel would write its page long after the log became idle.
+        if (!comingToRest) {
             claims.noteFsyncedEnd(groupCommit.durableEndOffset());
         }
     }
@@ -94,20 +100,22 @@ public final class LogCheckpoints {
                 comingToRest = false;
             }
         }
-        guard.exclusivelyInUpkeep(() -> {
-            long endOffset = segments.endOffset();
-            if (claims.storedRecoveryPoint() != endOffset) {
-                claims.raiseRecoveryPoint(groupCommit.durableEndOffset());
-            } else if (!claims.isStoredUpTo(endOffset)) {
-                claims.noteHighWatermark(endOffset);
-                claims.forceNotes();
-            }
-            if (isForced()) {
-                segments.rest();
-                claims.close();
-                atRest = true;
-            }
-        });
+        guard.exclusivelyInUpkeep(this::storeAndReleaseFiles);
+    }
+
+    private void storeAndReleaseFiles() throws IOException {
+        long endOffset = segments.endOffset();
+        if (claims.storedRecoveryPoint() != endOffset) {
+            claims.raiseRecoveryPoint(groupCommit.durableEndOffset());
+        } else if (!claims.isStoredUpTo(endOffset)) {
+            claims.noteHighWatermark(endOffset);
+            claims.forceNotes();
+        }
+        if (isForced()) { // an append may have come since the round
+            segments.rest();
+            claims.close();
+            atRest = true;
+        }
     }
 
     private boolean isForced() {

@@ -19,8 +19,17 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
 /**
- * Durability of one log's appends: its own rounds of fsync, its copies in the journal, and its
- * journal key (P25). Thread-safe. Methods that say so need the log's lock.
+ * Decides when the appends of one log are durable. There are two ways (P25). A round of {@link
+ * GroupCommit} forces the log's own segments. A small append is also copied to the journal ({@link
+ * JournalCopies}), where one fsync serves all logs of the disk. With {@code flush=commit}, the
+ * durable end is the higher of the two results.
+ *
+ * <p>A log needs a journal key for copies, and gets it in a round. For example, a new log appends
+ * offsets 0 to 9. It has no key, so a round forces the segment and stores a key in the checkpoint.
+ * The next append, 10 to 19, is copied. Once the journal is forced, the durable end is 20 while the
+ * forced end is still 10. A truncation or a clean close drops the key, and with it all copies.
+ *
+ * <p>Thread-safe. Methods that say so need the log's lock.
  */
 final class LogDurability {
     /** Parts of the log that are built later, because they need its {@link GroupCommit}. */
@@ -42,7 +51,15 @@ final class LogDurability {
     private final DurableLogState claims;
     private final Owner owner;
     private final IoTimer forcing;
+
+    /** Invariant: in an intact log, the forced end is at most the log end. */
     private final GroupCommit groupCommit;
+
+    /**
+     * Empty if the data directory has no journal.
+     *
+     * <p>Invariant: in an intact log, the durable copies end at or below the log end.
+     */
     private final Optional<JournalCopies> copies;
 
     LogDurability(
@@ -86,17 +103,22 @@ final class LogDurability {
         if (!forcesEachAppend()) {
             return segments.endOffset();
         }
-        long copied = copies.isPresent() ? copies.get().durableEndOffset() : 0;
-        return Math.max(copied, groupCommit.durableEndOffset());
+        return Math.max(copiedEndOffset(), groupCommit.durableEndOffset());
+    }
+
+    private long copiedEndOffset() {
+        return copies.isPresent() ? copies.get().durableEndOffset() : 0;
     }
 
     /** Checks that neither rounds nor copies reach beyond the log end. Needs the lock. */
     void checkInvariants() {
         long logEnd = segments.endOffset();
         long forcedEnd = groupCommit.durableEndOffset();
-        long copiedEnd = copies.map(JournalCopies::durableEndOffset).orElse(0L);
+        long copiedEnd = copiedEndOffset();
         check(forcedEnd <= logEnd, "forced end %d > log end %d", forcedEnd, logEnd);
         check(copiedEnd <= logEnd, "end of copies %d > log end %d", copiedEnd, logEnd);
+        groupCommit.checkInvariants();
+        copies.ifPresent(JournalCopies::checkInvariants);
     }
 
     // Waiting
@@ -109,8 +131,13 @@ final class LogDurability {
         if (endOffset > segments.endOffset()) {
             return CompletableFuture.failedFuture(truncatedBelow(endOffset));
         }
-        return copies.flatMap(copied -> copied.whenDurable(endOffset))
-                .orElseGet(() -> groupCommit.whenDurable(endOffset));
+        if (copies.isPresent()) {
+            Optional<CompletableFuture<Void>> copied = copies.get().whenDurable(endOffset);
+            if (copied.isPresent()) {
+                return copied.get();
+            }
+        }
+        return groupCommit.whenDurable(endOffset);
     }
 
     /** Implements {@link PartitionLog#awaitDurable}. */
@@ -141,7 +168,8 @@ final class LogDurability {
     }
 
     /**
-     * Does the same, unless {@code blocked} becomes true first. Returns whether they are forced.
+     * Forces the segments like {@link #force}, but gives up if {@code blocked} becomes true while
+     * it waits for its turn. Returns whether they are forced.
      */
     boolean forceUnless(BooleanSupplier blocked, long endOffset) throws IOException {
         if (groupCommit.durableEndOffset() < endOffset) {
@@ -237,7 +265,10 @@ final class LogDurability {
 
     // The journal
 
-    /** Takes a journal key in a round, because that waits for the disk and for no truncation. */
+    /**
+     * Takes a journal key if the log needs one. Storing it waits for the disk and must not overlap
+     * with a truncation, so it is part of a round.
+     */
     private void joinJournal(long forcedEndOffset) throws IOException {
         Journal journal = environment.journal().orElseThrow();
         if (!isJournaled() && forcesEachAppend() && journal.isRunning()) {
@@ -279,16 +310,22 @@ final class LogDurability {
         copies.ifPresent(copied -> copied.fail(cause));
     }
 
-    // Ends. Each but the last needs the lock, and no round may run.
+    // Truncating and closing. Except for fail, the caller holds the lock and no round runs.
 
-    /** Lowers what is durable, and what the log says so about itself, before a truncation. */
+    /**
+     * Lowers the durable end and the stored claims to {@code endOffset}, before the log is
+     * truncated there.
+     */
     void truncateTo(long endOffset) throws IOException {
         copies.ifPresent(copied -> copied.truncateTo(endOffset));
         groupCommit.truncateTo(endOffset);
         claims.lowerTo(endOffset);
     }
 
-    /** Does the same before all entries are deleted. */
+    /**
+     * Lowers the durable end and the stored claims to the log start, before all entries are
+     * deleted.
+     */
     void truncateAll() throws IOException {
         if (isJournaled()) {
             segments.forceAll(); // without the key, a power failure would leave holes
@@ -298,7 +335,7 @@ final class LogDurability {
         groupCommit.truncateTo(claims.logStartOffset());
     }
 
-    /** Notes that a log which has begun again has nothing to force below {@code offset}. */
+    /** Sets the forced end of a log that was restarted, empty, at {@code offset}. */
     void restartedAt(long offset) {
         groupCommit.forced(offset);
     }

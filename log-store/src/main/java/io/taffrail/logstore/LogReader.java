@@ -27,9 +27,17 @@ import java.util.concurrent.atomic.AtomicReference;
  * Finds entries by offset and by time. Takes no lock: it reads the current list of segments, and
  * starts again if a segment has left the log meanwhile. Reports damage to the log, which then no
  * longer serves the damaged offsets. Thread-safe.
+ *
+ * <p>For example, a read of offset 150 picks segment 100 from the list, and compaction replaces
+ * that segment. If the read has already acquired it, the old file stays readable until the slice is
+ * closed. If not, acquiring fails, and the read waits for the change to end and uses the new list.
+ * A truncation changes a file in place, so what looks like damage is not reported if the segment's
+ * generation has changed during the search.
  */
 final class LogReader {
-    /** Buffer of the last verification, of any log. Scrubbing alone reads 4 MiB a second. */
+    /**
+     * Buffer that all logs reuse for verification. Scrubbing alone would allocate 4 MiB a second.
+     */
     private static final AtomicReference<ByteBuffer> SPARE = new AtomicReference<>();
 
     private static final int MAX_SPARE_BYTES = 1 << 20;
@@ -87,7 +95,8 @@ final class LogReader {
                     end = Math.min(end, range.fromOffset());
                 }
             }
-            if (fromOffset > logEndOffset) { // and not among records that were lost there
+            // This comes after the damage, because lost records can lie above the log end.
+            if (fromOffset > logEndOffset) {
                 return new OutOfRange(log.logStartOffset(), logEndOffset);
             }
             Optional<LogReadResult> result = find(fromOffset, end, maxBytes);
@@ -152,6 +161,10 @@ final class LogReader {
         }
     }
 
+    /**
+     * Returns the index of the last segment that begins at or below {@code offset}, or 0 if there
+     * is none.
+     */
     static int indexOf(List<Segment> segments, long offset) {
         int low = 0;
         int high = segments.size();
@@ -254,6 +267,10 @@ final class LogReader {
         return damageAt(slice.segment(), damage, expected);
     }
 
+    /**
+     * Reports and returns the damaged offsets: from the last intact entry to the next one, or to
+     * the end of the segment.
+     */
     private DamagedRange damageAt(Segment segment, DamagedEntryException damage, long fromOffset)
             throws IOException {
         long logBytes = segment.summary().logBytes();
@@ -265,10 +282,11 @@ final class LogReader {
                         ? damage.expectedOffset()
                         : segment.offsetBeforeDamage(damage.position());
         Optional<Long> next = scanner.findValidEntry(from, 0);
-        String cause =
-                scanner.unreadableBelow(next.orElse(logBytes))
-                        .map(e -> ", because the disk cannot read it: " + e.getMessage())
-                        .orElse("");
+        var readError = scanner.unreadableBelow(next.orElse(logBytes));
+        String cause = "";
+        if (readError.isPresent()) {
+            cause = ", because the disk cannot read it: " + readError.get().getMessage();
+        }
         long end =
                 next.isPresent()
                         ? RecordBatchLayout.baseOffset(scanner.buffer(), scanner.at())
@@ -305,14 +323,14 @@ final class LogReader {
         if (from >= endOffset) {
             return log.logStartOffset();
         }
-        LogReadResult result = readVerified(from, endOffset, maxBytes);
-        if (result instanceof LogSlice slice) {
-            slice.close();
-            return slice.nextOffset() > from ? slice.nextOffset() : endOffset;
-        }
-        return result instanceof Damaged damaged
-                ? damaged.damage().endOffset()
-                : log.logStartOffset();
+        return switch (readVerified(from, endOffset, maxBytes)) {
+            case LogSlice slice -> {
+                slice.close();
+                yield slice.nextOffset() > from ? slice.nextOffset() : endOffset;
+            }
+            case Damaged damaged -> damaged.damage().endOffset();
+            case OutOfRange _ -> log.logStartOffset();
+        };
     }
 
     Optional<TimedOffset> offsetOfHighestTime(Visibility visible) throws IOException {
@@ -359,10 +377,9 @@ final class LogReader {
                 return new Search(false, Optional.empty());
             }
             try {
-                OptionalLong timeMs =
-                        highest.find(
-                                segment,
-                                found.map(TimedOffset::timestampMs).orElse(Long.MIN_VALUE));
+                long highestSoFarMs =
+                        found.isPresent() ? found.get().timestampMs() : Long.MIN_VALUE;
+                OptionalLong timeMs = highest.find(segment, highestSoFarMs);
                 if (timeMs.isPresent()) {
                     found = offsetOfTime(segment, timeMs.getAsLong(), visible);
                 }

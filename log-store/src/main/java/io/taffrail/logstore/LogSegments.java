@@ -23,15 +23,42 @@ import java.util.stream.Collectors;
 /**
  * Segments of a log, with the producer snapshot at the beginning of each, and a record of which
  * files must still be forced. There is always at least one segment, and the last one is active. Any
- * thread may call {@link #current}. Everything else needs the log's lock.
+ * thread may call {@link #current}, {@link #active} and {@link #endOffset}. Changes need the log's
+ * lock.
+ *
+ * <p>A roll forces nothing, so that appends do not wait for the disk. For example, the log rolls
+ * from segment 0 to segment 100, and appends up to 120. The next {@link Round} forces segment 0,
+ * the producer snapshot at 100, the indexes of segment 0, segment 100 and then the directory. Only
+ * then is the forced end 120.
  */
 final class LogSegments {
     /** Size up to which reading a segment costs less than writing three files that describe it. */
     private static final int SMALL_BYTES = 64 << 10;
 
     private final SegmentContext context;
+
+    /**
+     * The segments in the order of their offsets. A change replaces the whole list, so readers need
+     * no lock.
+     *
+     * <p>Invariant: the list is never empty, and its base offsets rise. In an intact log, the first
+     * segment begins at or below the log start, and each other one begins where the one before it
+     * ends.
+     */
     private volatile List<Segment> current;
-    private List<Segment> unforced = new ArrayList<>(); // closed, but held open until forced
+
+    /**
+     * Segments that were closed since the last round of fsync began. Each is acquired once on
+     * behalf of this list, because the system reports a failed write only to files that are open.
+     *
+     * <p>Invariant: if there is one, {@link #directoryUnforced} is set.
+     */
+    private List<Segment> unforced = new ArrayList<>();
+
+    /**
+     * Whether a segment was created since the last round began. Its name can vanish in a power
+     * failure until the directory is forced.
+     */
     private boolean directoryUnforced;
 
     LogSegments(SegmentContext context, List<Segment> recovered) {
@@ -161,6 +188,10 @@ final class LogSegments {
         }
     }
 
+    /**
+     * Hands all files that need an fsync to a new round. Later appends and rolls belong to the next
+     * one.
+     */
     Round beginRound() throws IOException {
         Segment active = active();
         active.acquire();
@@ -286,7 +317,8 @@ final class LogSegments {
     }
 
     /**
-     * Returns where {@link #truncate} at {@code offset} would end the log, without regard to its floor.
+     * Returns where {@link #truncate} at {@code offset} would end the log, without regard to its
+     * floor.
      */
     long endIfTruncated(long offset) throws IOException {
         Segment last = current.get(keptBelow(offset) - 1);
@@ -298,6 +330,7 @@ final class LogSegments {
         }
     }
 
+    /** Returns how many segments remain after a truncation at {@code offset}: at least one. */
     private int keptBelow(long offset) {
         int kept = current.size();
         while (kept > 1 && current.get(kept - 1).baseOffset() >= offset) {
@@ -387,7 +420,8 @@ final class LogSegments {
         }
         Segment replacement;
         try (Directory directory = context.files().openDirectory(context.directory())) {
-            // Recovery takes a note without the new file for a finished rename.
+            // Make the name of the new file durable before the swap is announced. If recovery finds
+            // the announcement without that file, it concludes that the file was already renamed.
             directory.sync();
             swap.announce();
             originals.forEach(Segment::retire);
@@ -449,14 +483,15 @@ final class LogSegments {
      * so that the next opening is quick.
      *
      * @param forcedEndOffset offset below which the entries are forced already
-     * @param oneOfMany whether a small segment does without these files
+     * @param skipIfSmall whether to write neither for a small segment, so that a node with many
+     *     logs stops quickly
      */
-    void close(ProducerStates producers, long forcedEndOffset, boolean oneOfMany)
+    void close(ProducerStates producers, long forcedEndOffset, boolean skipIfSmall)
             throws IOException {
         if (forcedEndOffset < endOffset() || directoryUnforced || active().hasDiscardedWrite()) {
             forceAll();
         }
-        if (oneOfMany && active().summary().logBytes() <= SMALL_BYTES) {
+        if (skipIfSmall && active().summary().logBytes() <= SMALL_BYTES) {
             active().abandon();
             return;
         }

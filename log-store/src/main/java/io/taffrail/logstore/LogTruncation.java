@@ -47,7 +47,8 @@ final class LogTruncation {
     /** Held inside the log's lock while the log end falls, so the high watermark cannot pass it. */
     private final Object logEndLock = new Object();
 
-    private final AtomicLong truncations = new AtomicLong(); // counts their starts and ends
+    /** Rises at the start and at the end of each truncation, so it is odd while one runs. */
+    private final AtomicLong truncations = new AtomicLong();
 
     LogTruncation(
             PartitionLog log,
@@ -91,31 +92,37 @@ final class LogTruncation {
     /** Implements {@link PartitionLog#truncateTo(long, TruncationReason)}. */
     long truncateTo(long offset, TruncationReason reason, LogSegments.Rescue rescue)
             throws IOException {
-        boolean free = reason == TruncationReason.OUT_OF_ISR_AND_ELR;
+        boolean mayDropCommitted = reason == TruncationReason.OUT_OF_ISR_AND_ELR;
         List<DamagedRange> met = new ArrayList<>();
         requireRoomForClaims();
         guard.exclusively(
-                free,
-                () -> {
-                    long floor = free ? claims.logStartOffset() : claims.highWatermark();
-                    if (offset < floor) {
-                        throw new IllegalArgumentException(
-                                "cannot truncate at offset %d, below the %s %d"
-                                        .formatted(
-                                                offset,
-                                                free ? "log start" : "high watermark",
-                                                floor));
-                    }
-                    if (offset < segments.endOffset() || !guard.damage().isEmpty()) {
-                        long endOffset = Math.min(offset, segments.endOffset());
-                        shorten(() -> truncate(endOffset, floor, rescue, met));
-                    }
-                });
+                mayDropCommitted, () -> truncateIfAllowed(offset, mayDropCommitted, rescue, met));
         met.forEach(log::foundDamage);
         return segments.endOffset();
     }
 
-    private void truncate(long offset, long floor, LogSegments.Rescue rescue, List<DamagedRange> met)
+    private void truncateIfAllowed(
+            long offset,
+            boolean mayDropCommitted,
+            LogSegments.Rescue rescue,
+            List<DamagedRange> met)
+            throws IOException {
+        long floor = mayDropCommitted ? claims.logStartOffset() : claims.highWatermark();
+        if (offset < floor) {
+            String floorName = mayDropCommitted ? "log start" : "high watermark";
+            throw new IllegalArgumentException(
+                    "cannot truncate at offset %d, below the %s %d"
+                            .formatted(offset, floorName, floor));
+        }
+        // Truncate a damaged log even at its end, which drops its claims to lost records.
+        if (offset < segments.endOffset() || !guard.damage().isEmpty()) {
+            long endOffset = Math.min(offset, segments.endOffset());
+            shorten(() -> truncate(endOffset, floor, rescue, met));
+        }
+    }
+
+    private void truncate(
+            long offset, long floor, LogSegments.Rescue rescue, List<DamagedRange> met)
             throws IOException {
         segments.truncate(offset, floor, durability::truncateTo, rescue);
         epochs.truncateFromEnd(segments.endOffset());
@@ -187,16 +194,16 @@ final class LogTruncation {
             tail.ifPresent(LogTail::clear);
             truncations.incrementAndGet();
             try {
-                files.patiently(
-                        context.directory(),
-                        () -> {
-                            change.run();
-                            aborts.truncated();
-                        });
+                files.patiently(context.directory(), () -> changeAndUpdateAborts(change));
             } finally {
                 truncations.incrementAndGet();
                 log.reportChange();
             }
         }
+    }
+
+    private void changeAndUpdateAborts(LogGuard.Change change) throws IOException {
+        change.run();
+        aborts.truncated();
     }
 }

@@ -38,7 +38,15 @@ final class LogWriter {
     private final Consumer<ByteBuffer[]> onWritten;
     private volatile ProducerStates producers; // expiry does not take the log's lock
 
-    /** Log end before the write in progress, if that has entries of transactions. */
+    /**
+     * Log end before the write in progress if that has entries of transactions, and {@link
+     * Long#MAX_VALUE} otherwise. Readers of committed records must stop here.
+     *
+     * <p>For example, the first batch of a transaction is written at offsets 50 to 59. The log end
+     * moves to 60 before {@link #producers} knows that the transaction is open, and the high
+     * watermark can follow at once. Without this limit, a reader would see the ten records as
+     * committed.
+     */
     private volatile long writeStartOffset = Long.MAX_VALUE;
 
     /**
@@ -129,7 +137,8 @@ final class LogWriter {
                     beginEpoch(start.leaderEpoch(), start.offset());
                 }
             }
-            // By the clock, each run of old entries would get a segment of its own.
+            // Judge the age of the segment by the time of the entries. By the clock, a follower
+            // that copies old entries would find its segment too old at every append.
             rollIfDue(append.bytes(), append.endOffset(), append.firstAppendTimeMs());
             ByteBuffer[] entries = append.buffers();
             write(entries, append.headers());
@@ -141,8 +150,8 @@ final class LogWriter {
     }
 
     /**
-     * Returns whether the run continues this log. As in Raft, its first offset must be the log end,
-     * and the entries before it must have the same epoch (P12).
+     * Returns whether the leader's entries continue this log. As in Raft, their first offset must
+     * be the log end, and the entry before them must have the same epoch in both logs (P12).
      */
     private boolean continues(FollowerAppend append, long from, OptionalInt epochBefore) {
         OptionalInt ownEpochBefore = epochs.epochOf(segments.endOffset() - 1);
@@ -176,14 +185,15 @@ final class LogWriter {
      */
     private String refused(ResourceExhaustedException e) {
         epochs.truncateFromEnd(segments.endOffset());
-        return e instanceof DiskFullException
-                ? full(e)
-                : "this process has no file descriptor left for the log in "
-                        + directory
-                        + ": "
-                        + e.getMessage()
-                        + "; appends continue once there is one: raise its limit of open files,"
-                        + " or connect fewer clients";
+        if (e instanceof DiskFullException) {
+            return full(e);
+        }
+        return "this process has no file descriptor left for the log in "
+                + directory
+                + ": "
+                + e.getMessage()
+                + "; appends continue once there is one: raise its limit of open files,"
+                + " or connect fewer clients";
     }
 
     private String full(ResourceExhaustedException e) {
@@ -236,14 +246,14 @@ final class LogWriter {
 
     /** Returns what readers of committed records may see. Needs no lock. */
     Visibility visibility(long highWatermark) {
-        // The log end moves before the state does, and the high watermark can follow it at once.
-        long noted = Math.min(highWatermark, writeStartOffset);
-        return producers.transactions().visibility(noted);
+        long limit = Math.min(highWatermark, writeStartOffset); // read this before the state
+        return producers.transactions().visibility(limit);
     }
 
     private void rollIfDue(long bytes, long endOffset, long appendTimeMs) throws IOException {
         Segment active = segments.active();
         boolean tooLarge = active.summary().logBytes() + bytes > config.segmentBytes();
+        // The offset index stores offsets as 32-bit distances from the base offset.
         boolean tooFar = endOffset - active.baseOffset() > Integer.MAX_VALUE;
         if (tooLarge || tooFar || isTooOld(active, appendTimeMs)) {
             roll();

@@ -46,8 +46,26 @@ import java.util.function.IntFunction;
 /**
  * Log of one partition on one replica's disk, and the entry point to this module.
  *
- * <p>Invariants: log start ≤ high watermark ≤ log end, and durable end ≤ log end. The log start may
- * lie inside a segment. {@link #checkInvariants} checks them, and names the exceptions.
+ * <p><b>Offsets.</b> An append is written at once, and becomes durable and committed later. A busy
+ * log with {@code flush=commit} may look like this:
+ *
+ * <pre>
+ * 100  log start       first offset that can be read; it may lie inside a segment
+ * 140  recovery point  the file "checkpoint" says that the segments are forced below this
+ * 170  forced end      the last round of fsync forced the segments below this
+ * 180  high watermark  records below this are committed, and consumers may read them
+ * 190  durable end     records 170 to 189 are not forced, but their copies in the journal are
+ * 200  log end         records 190 to 199 may be only in the page cache
+ * </pre>
+ *
+ * <p>After a power failure, the segments still have the records below 170, and the replay of the
+ * journal writes 170 to 189 back. Recovery then scans the segments that end above 140. Records from
+ * 190 on may be gone, which is safe because this replica has not acknowledged them.
+ *
+ * <p><b>Invariants.</b> Log start ≤ high watermark ≤ log end, and log start ≤ forced end ≤ durable
+ * end ≤ log end. The high watermark and the durable end have no fixed order, because replication
+ * moves one and this disk moves the other. {@link #checkInvariants} checks this, and names the
+ * exceptions.
  *
  * <p><b>Threads.</b> Thread-safe. Changes take one lock. They hold it during an fsync only if the
  * method's comment says that it blocks. Reads take no lock. Threads that call this class must not
@@ -75,6 +93,7 @@ public final class PartitionLog implements AutoCloseable {
     private final LogDurability durability;
     private final Optional<LogTail> tail;
 
+    /** Held while the settings change, so that two callers cannot leave a mix of theirs. */
     private final Object reconfiguring = new Object();
 
     /**
@@ -83,9 +102,19 @@ public final class PartitionLog implements AutoCloseable {
      */
     private final LogGuard guard;
 
+    /** What the log claims about itself in its small files, such as the recovery point. */
     private final DurableLogState claims;
+
     private final LogSegments segments;
+
+    /**
+     * First offset of each leader epoch.
+     *
+     * <p>Invariant: between changes, no epoch begins above the log end. If the active segment has
+     * entries, the latest epoch is that of the last one.
+     */
     private final LeaderEpochs epochs;
+
     private final LogWriter writer;
     private final AbortIndex aborts;
     private final KeptEntries kept;
@@ -95,7 +124,11 @@ public final class PartitionLog implements AutoCloseable {
     private final CompactableLog compactable;
     private final CompactionNeed compactionNeed = new CompactionNeed(this);
     private final AtomicReference<LogPin> pin = new AtomicReference<>(); // null if there is none
-    private volatile boolean suspicionReported; // and still on disk
+
+    /**
+     * Whether the controller knows of a suspicion of lost records whose file must still be deleted.
+     */
+    private volatile boolean suspicionReported;
 
     /**
      * Opens the log in {@code directory} and recovers it, or creates an empty log there.
@@ -143,7 +176,8 @@ public final class PartitionLog implements AutoCloseable {
         this.segments = new LogSegments(context, recovered.segments());
         this.epochs = recovered.epochs();
         this.tail = environment.tail().map(buffer -> new LogTail(buffer, claims::highWatermark));
-        this.durability = new LogDurability(this, environment, segments, claims, new DurabilityOwner());
+        this.durability =
+                new LogDurability(this, environment, segments, claims, new DurabilityOwner());
         this.writer =
                 new LogWriter(
                         environment,
@@ -562,17 +596,16 @@ public final class PartitionLog implements AutoCloseable {
         LeaderAppend append =
                 new LeaderAppend(context.partition(), leaderEpoch, environment.clock());
         return changes.run(() -> {
-            boolean holds = openTransaction(id).map(open -> matchesShare(open, share)).orElse(true);
             append.mark(
-                    TransactionMarkers.of(
-                            id.writerId(), id.number(), holds ? share.recordCount() : 0));
+                    TransactionMarkers.of(id.writerId(), id.number(), recordsToCommit(id, share)));
             return writer.append(append, OptionalLong.empty()).get(0);
         });
     }
 
     /**
-     * Ends the share of a staged writer if it still begins at {@code firstOffset}. Otherwise
-     * appends a marker that ends nothing, whose commit shows that this is the true leader (K4).
+     * Commits or aborts the open batches of a staged writer, if they still begin at {@code
+     * firstOffset}. Otherwise appends a marker that ends no transaction. The caller can still wait
+     * for that marker to be committed, which proves that this replica is the current leader (K4).
      */
     public AppendResult appendStagedMarker(
             long writerId, OptionalLong firstOffset, boolean commits, int leaderEpoch)
@@ -580,19 +613,37 @@ public final class PartitionLog implements AutoCloseable {
         LeaderAppend append =
                 new LeaderAppend(context.partition(), leaderEpoch, environment.clock());
         return changes.run(() -> {
-            boolean isOpen =
-                    openTransaction(new TransactionId(writerId, TransactionMarkers.STAGED))
-                            .filter(open -> firstOffset.equals(OptionalLong.of(open.firstOffset())))
-                            .isPresent();
-            append.mark(
-                    isOpen
-                            ? TransactionMarkers.of(
-                                    writerId,
-                                    TransactionMarkers.STAGED,
-                                    commits ? TransactionMarkers.ALL : 0)
-                            : TransactionMarkers.of(writerId, 0, 0));
+            if (hasStagedBatchesFrom(writerId, firstOffset)) {
+                append.mark(
+                        TransactionMarkers.of(
+                                writerId,
+                                TransactionMarkers.STAGED,
+                                commits ? TransactionMarkers.ALL : 0));
+            } else {
+                append.mark(TransactionMarkers.of(writerId, 0, 0));
+            }
             return writer.append(append, OptionalLong.empty()).get(0);
         });
+    }
+
+    private boolean hasStagedBatchesFrom(long writerId, OptionalLong firstOffset) {
+        Optional<OpenTransactionPart> open =
+                openTransaction(new TransactionId(writerId, TransactionMarkers.STAGED));
+        return open.isPresent()
+                && firstOffset.isPresent()
+                && open.get().firstOffset() == firstOffset.getAsLong();
+    }
+
+    /**
+     * Returns how many records the marker commits: none if other batches are open than were
+     * confirmed.
+     */
+    private int recordsToCommit(TransactionId id, ConfirmedShare share) {
+        Optional<OpenTransactionPart> open = openTransaction(id);
+        if (open.isPresent() && !matchesShare(open.get(), share)) {
+            return 0;
+        }
+        return share.recordCount();
     }
 
     private boolean matchesShare(OpenTransactionPart open, ConfirmedShare share) {
@@ -647,7 +698,8 @@ public final class PartitionLog implements AutoCloseable {
     }
 
     /**
-     * Returns no listener after closing, because it may belong to a successor of this log by then.
+     * Returns the listener, or none after closing: it may belong to a newer log of the partition by
+     * then.
      */
     private LogListener listener() {
         return isClosed() ? LogListener.NONE : environment.listener();
@@ -735,9 +787,10 @@ public final class PartitionLog implements AutoCloseable {
      */
     public Optional<RecentEntries> readRecent(
             long fromOffset, long endOffset, int maxBytes, IntFunction<ByteBuffer> memory) {
-        return fromOffset < aborts.memoryStartOffset() || !damage().isEmpty()
-                ? Optional.empty()
-                : tail.flatMap(kept -> kept.read(fromOffset, endOffset, maxBytes, memory));
+        if (fromOffset < aborts.memoryStartOffset() || !damage().isEmpty() || tail.isEmpty()) {
+            return Optional.empty();
+        }
+        return tail.get().read(fromOffset, endOffset, maxBytes, memory);
     }
 
     /**
@@ -1112,26 +1165,25 @@ public final class PartitionLog implements AutoCloseable {
             return;
         }
         try {
-            guard.exclusively(
-                    false,
-                    () -> {
-                        clearReportedSuspicion();
-                        try {
-                            durability.close(writer.producers());
-                        } catch (DiskFullException e) {
-                            guard.close(); // a full disk must not count as failed (P10)
-                            throw new LogFailedException(
-                                    "the disk is too full to close " + directory(), e);
-                        }
-                        guard.close();
-                        fence.restrictTo(FencedFiles.Access.READ);
-                        writer.producers().discard();
-                        aborts.close();
-                    });
+            guard.exclusively(false, this::forceAndClose);
         } catch (IOException e) {
             abandon(); // the caller will not call close again
             throw e;
         }
+    }
+
+    private void forceAndClose() throws IOException {
+        clearReportedSuspicion();
+        try {
+            durability.close(writer.producers());
+        } catch (DiskFullException e) {
+            guard.close(); // a full disk must not count as failed (P10)
+            throw new LogFailedException("the disk is too full to close " + directory(), e);
+        }
+        guard.close();
+        fence.restrictTo(FencedFiles.Access.READ);
+        writer.producers().discard();
+        aborts.close();
     }
 
     /**

@@ -13,6 +13,7 @@ import java.io.IOException;
 import java.lang.reflect.Field;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Optional;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -89,6 +90,30 @@ class LogInvariantsTest {
         assertLogIsBroken("first segment 3 > log start 1");
         set(log, "segments.unforced", all.subList(1, 2));
         assertLogIsBroken("a segment was closed, but the next round would not force the directory");
+    }
+
+    @Test
+    void logFindsACallerThatNoRoundWouldServe() throws IOException {
+        log.appendAsLeader(SampleBatches.batch("waits"), 1);
+        GroupCommit rounds = (GroupCommit) get(get(log, "durability"), "groupCommit");
+        var _ = rounds.whenDurable(9);
+        log.checkInvariants();
+        set(rounds, "scheduled", false);
+        assertLogIsBroken("a caller waits, but no round runs or is scheduled");
+        set(rounds, "failure", new IOException("fsync failed"));
+        assertLogIsBroken("a caller waits although the log has failed");
+        set(rounds, "durableEndOffset", 9L);
+        assertLogIsBroken("a caller waits for 9, but the forced end is 9");
+        set(rounds, "waiting", 2);
+        assertLogIsBroken("2 callers are counted, but 1 wait");
+    }
+
+    @Test
+    void logFindsDurableBytesThatNoCopyCovers() {
+        Object copies = ((Optional<?>) get(get(log, "durability"), "copies")).orElseThrow();
+        set(copies, "durablePosition", 2L);
+        set(copies, "coveredPosition", 1L);
+        assertLogIsBroken("durable position 2 > covered position 1");
     }
 
     @Test

@@ -26,6 +26,23 @@ import org.slf4j.LoggerFactory;
  * with one fsync. When half of the journal is used, a checkpoint begins. It forces the logs while
  * rounds fill the next quarter, and then frees their blocks.
  *
+ * <p>The file is a ring of blocks. Block numbers only rise, and block n is stored in slot n modulo
+ * the size of the ring. This is a ring of 64 blocks, which fills in pages of 8:
+ *
+ * <pre>
+ *                                           start.first  durableEnd  next  start.limit
+ * the journal is empty                              128         128   128          192
+ * a round begins, with 3,000 bytes                  128         128   136          192
+ * its fsync returns                                 128         136   136          192
+ * more rounds; half is used: checkpoint             128         160   160          192
+ * a round runs while the logs are forced            128         168   168          192
+ * the logs are forced; journal-start moves          160         168   168          224
+ * </pre>
+ *
+ * <p>The checkpoint frees only the blocks below 160, because later records may be newer than the
+ * fsync of their log. Block 192 will overwrite block 128, so it may be written only after the last
+ * step. A crash before that step replays from block 128, and a crash after it from block 160.
+ *
  * <p>The journal only saves fsyncs. While it is full, or after it has failed, it refuses records,
  * and the logs force their own segments. Thread-safe. Adding a record never waits for the disk.
  */
@@ -53,13 +70,18 @@ public final class Journal {
     }
 
     enum State {
+        /** Takes no records, because the old journal has not been replayed yet. */
         NEW,
+        /** Takes records while it has room. No other state does. */
         RUNNING,
-        /** Takes records again after a checkpoint has emptied it. */
+        /** Lacked disk space or another resource. Runs again after a checkpoint has emptied it. */
         PAUSED,
         /** Like {@link #PAUSED}, but only to erase old records, so nothing is wrong. */
         ERASING,
-        /** Takes no records before a restart. A checkpoint empties it. */
+        /**
+         * Had an I/O error. A checkpoint empties it, but it takes no records until the node
+         * restarts.
+         */
         FAILED,
         /** Takes no records and keeps its files, which the next start replays (P18). */
         KEPT,
@@ -88,16 +110,67 @@ public final class Journal {
     private final Object lock = new Object();
 
     private State state = State.NEW;
+
+    /**
+     * Contents of {@code journal-start}, or null if the journal has not begun. It changes only
+     * after that file is durable, so no block is reused while a replay would still read it.
+     *
+     * <p>Invariant: until the journal is closed, {@code start.first() ≤ durableEnd ≤ next ≤
+     * start.limit()}.
+     */
     private JournalStart start;
+
+    /**
+     * Records for the next round.
+     *
+     * <p>Invariant: they have at most {@link #MAX_WAITING_BYTES}, and fit between {@link #next} and
+     * the limit of the ring. So a round never has to wait for room.
+     */
     private JournalWriteBuffer waiting = new JournalWriteBuffer();
-    private JournalWriteBuffer writing =
-            new JournalWriteBuffer(); // belongs to the round while one runs
-    private long next; // first block of the next round
-    private long durableEnd; // block after the last round that was forced
+
+    /**
+     * Records of the round that runs, which uses them without the lock. Each round swaps the two
+     * buffers.
+     *
+     * <p>Invariant: it is empty while no round runs.
+     */
+    private JournalWriteBuffer writing = new JournalWriteBuffer();
+
+    /**
+     * First block of the next round.
+     *
+     * <p>Invariant: it begins a page, so a torn write cannot harm an earlier round.
+     */
+    private long next;
+
+    /**
+     * Block after the last round that was forced.
+     *
+     * <p>Invariant: it equals {@link #next} between the rounds of a running journal. A replay ends
+     * at the blocks of a failed round, so the journal must be emptied before it takes records
+     * again.
+     */
+    private long durableEnd;
+
+    /**
+     * Size up to which the file holds forced blocks.
+     *
+     * <p>Invariant: {@link #start} never claims more than this.
+     */
     private long forcedBytes;
-    private boolean full; // the last record found no room in the ring
+
+    /** Whether the last record found no room in the ring. Only the status depends on it. */
+    private boolean full;
+
+    /** Whether a round runs or waits for the executor. There is at most one. */
     private boolean roundRuns;
-    private boolean emptied; // no record was added since the files were emptied
+
+    /**
+     * Whether no record was added since the files were emptied.
+     *
+     * <p>Invariant: while it is set, no block is in use and no record waits.
+     */
+    private boolean emptied;
 
     /**
      * Creates a journal that takes no records before {@link #start}.
@@ -164,7 +237,8 @@ public final class Journal {
                 }
                 file = JournalFile.open(files, directory);
                 if (outcome != JournalReplay.Outcome.INTACT) {
-                    // The old start must never be taken for that of the new contents.
+                    // Delete journal-start first. Otherwise a crash could leave the old one
+                    // beside the new file, and a replay would trust it.
                     deleteStart();
                     file.format();
                     files.syncDirectory(directory);
@@ -191,7 +265,10 @@ public final class Journal {
         }
     }
 
-    /** Makes all blocks void, and frees their space. The caller holds {@link #startLock}. */
+    /**
+     * Moves the start beyond all blocks, so that no replay reads them, and shrinks the file. The
+     * caller holds {@link #startLock}.
+     */
     private void empty(JournalStart newStart) throws IOException {
         synchronized (fileLock) {
             newStart.write(files, directory);
@@ -301,6 +378,7 @@ public final class Journal {
         synchronized (lock) {
             int bytes = waiting.bytes();
             check(bytes <= MAX_WAITING_BYTES, "%d bytes wait, too many for a round", bytes);
+            check(roundRuns || writing.isEmpty(), "records are being written, but no round runs");
             checkpoints.checkInvariants();
             // Closing empties the journal without waiting for its last round.
             if (start != null && state != State.CLOSED) {
@@ -309,7 +387,7 @@ public final class Journal {
         }
     }
 
-    /** Checks the places in the ring. The caller holds {@link #lock}. */
+    /** Checks the block numbers. The caller holds {@link #lock}. */
     private void checkBlocks() {
         long first = start.first();
         long end = next + JournalBlock.countFor(waiting.bytes());
@@ -330,6 +408,7 @@ public final class Journal {
                 "stored forced bytes %d > forced bytes %d",
                 start.forcedBytes(),
                 forcedBytes);
+        check(next % JournalBlock.PER_PAGE == 0, "next block %d does not begin a page", next);
     }
 
     // Rounds
@@ -346,7 +425,8 @@ public final class Journal {
                 return true;
             }
         }
-        // The last one may have lacked space or a file descriptor.
+        // No round may follow that would start a checkpoint. So try here, in case the last
+        // checkpoint lacked space or a file descriptor.
         checkpoints.checkpointIfDue();
         return false;
     }
@@ -362,7 +442,10 @@ public final class Journal {
         executor.execute(this::runAndContinue);
     }
 
-    /** Runs a round. The next one is a task of its own, so that the callers hear of this first. */
+    /**
+     * Runs a round. The next round is a new task, so that tasks which this round has queued for its
+     * callers can run first.
+     */
     private void runAndContinue() {
         runRound();
         synchronized (lock) {
@@ -403,7 +486,10 @@ public final class Journal {
         round.end().forEach(Request::durable);
     }
 
-    /** Stores the size of the file, because a shortened one looks like one with fewer rounds. */
+    /**
+     * Stores the size of the file before the round is acknowledged. Otherwise a replay could not
+     * tell a file that has lost its end from one that had fewer rounds.
+     */
     private void storeSize(long fileBytes) {
         rounds.begin();
         try {
@@ -438,6 +524,7 @@ public final class Journal {
         }
     }
 
+    /** Writes and forces a round. Returns false if its records are not durable. */
     private boolean write(JournalStart ring, long first, long fileBytes, JournalWriteBuffer round) {
         synchronized (fileLock) {
             if (!isRunning()) {
@@ -460,6 +547,10 @@ public final class Journal {
         }
     }
 
+    /**
+     * Stops taking records after a failed write: for a while if a resource was lacking, and
+     * otherwise for good.
+     */
     private void stop(IOException cause) {
         boolean isTransient = cause instanceof ResourceExhaustedException;
         synchronized (lock) {
@@ -505,9 +596,15 @@ public final class Journal {
                 state, start, durableEnd, forcedBytes, !roundRuns && waiting.isEmpty(), emptied);
     }
 
-    /** Acts on the outcome of a checkpoint. Returns whether its blocks were freed. */
+    /**
+     * Acts on the outcome of a checkpoint. Returns whether its blocks were freed.
+     *
+     * @param moved start of the journal without the blocks that the checkpoint covers
+     * @param stopped whether the journal took no records and had no round when the checkpoint
+     *     began, so that it can be emptied
+     * @param failure why a log could not be forced, or null if all were
+     */
     boolean endCheckpoint(JournalStart moved, boolean stopped, Throwable failure) {
-        boolean freed = false;
         synchronized (startLock) {
             if (failure != null) {
                 LOG.warn(
@@ -515,11 +612,10 @@ public final class Journal {
                         directory,
                         failure.getMessage());
                 moveTo(State.KEPT);
-            } else if (state() != State.CLOSED) {
-                freed = free(moved, stopped);
+                return false;
             }
+            return state() != State.CLOSED && free(moved, stopped);
         }
-        return freed;
     }
 
     /** Frees the blocks of the logs that were forced. Returns false if that failed. */

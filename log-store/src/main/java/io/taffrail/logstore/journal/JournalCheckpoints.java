@@ -13,7 +13,15 @@ import java.util.stream.Stream;
 
 /**
  * Checkpoints of a {@link Journal}: when they begin, and how fast they force the logs that have
- * records in it. Thread-safe; the journal's lock guards all fields.
+ * records in it. A log with such records is called a holder. The journal may reuse a block only
+ * after the holders of its records have forced their own segments.
+ *
+ * <p>Forcing all holders at once would delay the journal's rounds, so a checkpoint spreads the
+ * work. With eight holders, it forces one when half of the ring is used, has started five when 5/8
+ * are used, and all eight at 3/4. The last quarter takes the records that come while those fsyncs
+ * end.
+ *
+ * <p>Thread-safe; the journal's lock guards all fields.
  */
 final class JournalCheckpoints {
     // Least distance between two logs that are forced early, so that this adds few fsyncs.
@@ -26,11 +34,32 @@ final class JournalCheckpoints {
     private final Object lock;
     private final Executor executor;
 
+    /**
+     * Logs that have added a record since the last checkpoint began. The first is the next to be
+     * forced early.
+     *
+     * <p>Invariant: while the journal runs, a log that still needs one of its records is here or in
+     * {@link #forcing}.
+     */
     private final Set<JournaledLog> holders = new LinkedHashSet<>();
-    private JournaledLogFlusher forcing = NO_FORCING; // of the checkpoint that runs
+
+    /**
+     * Holders that the running checkpoint forces.
+     *
+     * <p>Invariant: it is {@link #NO_FORCING} while no checkpoint runs.
+     */
+    private JournaledLogFlusher forcing = NO_FORCING;
+
     private long blocksSinceEarlyForce;
     private long roundsSinceEarlyForce;
-    private long endAtLastErase = Long.MAX_VALUE; // none: the journal was empty then
+
+    /**
+     * Durable end that {@link #eraseOldRecords} noted last, or {@link Long#MAX_VALUE} if the
+     * journal was empty then or was emptied since.
+     */
+    private long endAtLastErase = Long.MAX_VALUE;
+
+    /** Whether a checkpoint runs or waits for the executor. There is at most one. */
     private boolean checkpointRuns;
 
     JournalCheckpoints(Journal journal, Object lock, Executor executor) {
@@ -105,8 +134,9 @@ final class JournalCheckpoints {
             if (now.state() != State.RUNNING || !now.quiet()) {
                 return;
             }
-            if (now.durableEnd() < endAtLastErase
-                    || now.durableEnd() - endAtLastErase >= now.start().blocks()) {
+            boolean wasEmpty = now.durableEnd() < endAtLastErase;
+            boolean wasOverwritten = now.durableEnd() - endAtLastErase >= now.start().blocks();
+            if (wasEmpty || wasOverwritten) {
                 endAtLastErase = now.emptied() ? Long.MAX_VALUE : now.durableEnd();
                 return;
             }
@@ -134,6 +164,10 @@ final class JournalCheckpoints {
         executor.execute(this::checkpoint);
     }
 
+    /**
+     * Begins a checkpoint of the blocks below the durable end. Logs that add records from now on
+     * become holders of the next one.
+     */
     private void checkpoint() {
         JournaledLogFlusher begun;
         JournalStart moved;

@@ -23,6 +23,11 @@ import org.slf4j.LoggerFactory;
  * Replay of a journal into the segments of its logs, before any of them is opened. It does not
  * change the journal, so it may be interrupted and repeated. Logs that may lack acknowledged
  * records afterwards get a {@link LossSuspicion}. Not thread-safe.
+ *
+ * <p>A record counts only if its key is the one in its log's checkpoint. For example, a log copies
+ * offsets 100 to 119 with key 7, is truncated to 110, and copies other records 110 to 114 with key
+ * 8. The journal still has both, but the checkpoint has key 8. So the replay skips the first copy,
+ * which would bring truncated records back. The truncation has forced 100 to 109 in the segment.
  */
 public final class JournalReplay {
     private static final Logger LOG = LoggerFactory.getLogger(JournalReplay.class);
@@ -33,14 +38,27 @@ public final class JournalReplay {
     private final FileSystem files;
     private final Path directory;
     private final List<Path> candidates;
+
+    /** Logs whose checkpoint has a journal key. Records of any other log or key are skipped. */
     private final Map<JournalRecord.Log, LogReplay> logs = new LinkedHashMap<>();
+
+    /** Directories of the logs with a key. They become suspect if the journal is damaged. */
     private final List<Path> withKey = new ArrayList<>();
+
+    /**
+     * Logs that were in use but have no intact checkpoint. Without the key, their records cannot be
+     * recognised.
+     */
     private final List<Path> withoutCheckpoint = new ArrayList<>();
-    private boolean holdsRecords; // or damage that may have been records
+
+    /** Whether the journal has records, or damage where records may have been. */
+    private boolean holdsRecords;
+
     private long replayedBytes;
 
     /** Result of a replay. */
     public enum Outcome {
+        /** The journal has no damage, and all records that count are in their segments. */
         INTACT,
         /** The journal is missing or damaged, but no log needs it. */
         UNNEEDED,
@@ -85,13 +103,14 @@ public final class JournalReplay {
         JournalReplay replay = new JournalReplay(files, directory, List.of(log));
         try {
             Optional<String> damage = replay.write();
-            if (replay.withKey.isEmpty()) {
-                return replay.holdsRecords && !replay.withoutCheckpoint.isEmpty()
-                        ? Optional.of(
-                                "its records in the journal cannot be found without its checkpoint")
-                        : Optional.empty();
+            if (!replay.withKey.isEmpty()) {
+                return damage.map(replay::describe);
             }
-            return damage.map(replay::describe);
+            if (replay.holdsRecords && !replay.withoutCheckpoint.isEmpty()) {
+                return Optional.of(
+                        "its records in the journal cannot be found without its checkpoint");
+            }
+            return Optional.empty();
         } finally {
             replay.closeLogs();
         }
@@ -118,8 +137,8 @@ public final class JournalReplay {
                             : JournalReader.withoutStart(file);
             Optional<JournalRecord> first = reader.next();
             if (first.isEmpty() && reader.damage().isEmpty()) {
-                return Optional
-                        .empty(); // as after each clean stop: no log's checkpoint must be read
+                // The journal is empty, as after each clean stop, so no checkpoint is needed.
+                return Optional.empty();
             }
             holdsRecords = first.isPresent() || start.isPresent();
             findLogs();
@@ -129,12 +148,11 @@ public final class JournalReplay {
     }
 
     private Outcome finish(Optional<String> damage) throws IOException {
-
         if (holdsRecords) {
             LOG.info("replayed {} bytes of the journal for {} logs", replayedBytes, logs.size());
         }
         if (holdsRecords || !withKey.isEmpty()) {
-            markLoss(withoutCheckpoint); // without its key, it is unknown which records are a log's
+            markLoss(withoutCheckpoint);
         }
         if (damage.isEmpty()) {
             return Outcome.INTACT;

@@ -19,19 +19,42 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Replay of one log's records into its segments. Not thread-safe. */
+/**
+ * Writes one log's records from the journal back into its segments. Each record names its position,
+ * so writing it twice does no harm. Not thread-safe.
+ *
+ * <p>For example, the recovery point is 140, and the journal has three records of 1,000 bytes that
+ * end at the offsets 140, 150 and 160. They belong at the positions 7,000, 8,000 and 9,000. The
+ * first is skipped, because it was forced. The other two are adjacent, so one write stores both. If
+ * damage in the journal hides the second, the third is written only if the segment itself has valid
+ * entries up to position 9,000.
+ */
 final class LogReplay implements Closeable {
     private final FileSystem files;
     private final Path directory;
     private final TopicPartition partition;
     private final long recoveryPoint;
+
+    /**
+     * Entries that wait for one write to the current segment.
+     *
+     * <p>Invariant: if there are any, they fill the positions from {@link #unwrittenFrom} to {@link
+     * #unwrittenEnd} without a gap.
+     */
     private final List<ByteBuffer> unwritten = new ArrayList<>();
+
     private long unwrittenFrom;
     private long unwrittenEnd;
     private long segmentBaseOffset = -1;
     private LogFile segment; // null if its file is missing
-    private long wholeBytes; // of that segment: no hole lies below this
+
+    /** Position below which the current segment has no hole, once {@link #unwritten} is written. */
+    private long wholeBytes;
+
+    /** Whether entries are missing in the current segment. Its later records are then skipped. */
     private boolean hasHole;
+
+    /** End offset of the last record that was taken, or 0 if there is none. */
     private long endOffset;
 
     LogReplay(FileSystem files, Path directory, LogCheckpointFile checkpoint) {
@@ -73,6 +96,10 @@ final class LogReplay implements Closeable {
         endOffset = record.endOffset();
     }
 
+    /**
+     * Returns whether the segment has valid entries up to {@code position}. Below the recovery
+     * point, it checks only their headers.
+     */
     private boolean isWholeUpTo(long position) throws IOException {
         if (segment == null || segment.size() < position) {
             return false;
@@ -94,7 +121,10 @@ final class LogReplay implements Closeable {
         return true;
     }
 
-    /** A missing segment was deleted by retention, or is lost. Recovery tells which. */
+    /**
+     * Opens a segment if its file exists. Recovery decides later whether a missing one was deleted
+     * by retention or is lost.
+     */
     private void openSegment(long baseOffset) throws IOException {
         Path path = SegmentContext.file(directory, baseOffset, SegmentContext.LOG_SUFFIX);
         segmentBaseOffset = baseOffset;

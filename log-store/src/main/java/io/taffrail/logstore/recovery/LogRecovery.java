@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.logstore.recovery;
 
+import static io.taffrail.model.Invariants.check;
+
 import io.taffrail.logstore.FlushPolicy;
 import io.taffrail.logstore.compaction.CompactionSwap;
 import io.taffrail.logstore.compaction.TombstoneAges;
@@ -46,8 +48,20 @@ import java.util.stream.Stream;
  *   <li>Write a checkpoint without a journal key, unless the one on disk can stay.
  * </ol>
  *
- * Truncates nothing but a tail that is torn by the rule of P17, and deletes the segments above it.
- * The recovered log holds no file open until it is used.
+ * <p>The hard part is to tell an interrupted write from damage, because both leave a bad entry. The
+ * log's claims decide (P17). Suppose that the checkpoint has the recovery point 140, {@code
+ * fsynced-end} has 170, and segments begin at 0 and 100. The first segment ends below the recovery
+ * point, so it is opened from its index without a scan. The second is scanned:
+ *
+ * <ul>
+ *   <li>If it ends with half an entry at offset 185, that is a torn tail, and it is truncated. Any
+ *       later segments are deleted. A torn tail is the only thing that recovery truncates.
+ *   <li>If the entry at 150 is bad, it was once forced, so it is corrupt. Nothing is truncated, and
+ *       the log rejects appends until it is repaired.
+ *   <li>If it ends with a whole entry at 160, the records 160 to 169 are reported as lost.
+ * </ul>
+ *
+ * <p>The recovered log holds no file open until it is used. One thread runs a recovery.
  */
 public final class LogRecovery {
     private static final int REWRITE_BYTES = 256 << 10;
@@ -68,11 +82,23 @@ public final class LogRecovery {
 
     private List<Path> names; // in the directory, before any segment was opened
     private LogCheckpointFile checkpoint;
-    private boolean hasCheckpoint;
+    private boolean hasCheckpoint; // false if the checkpoint above is made up from the segments
     private FsyncedEnd fsyncedEnd;
+
+    /**
+     * Highest offset up to which a file claims that the log was durable.
+     *
+     * <p>Invariant: once the segments are open, the log reaches this offset or {@link #damage} is
+     * not empty. So a log never loses such records silently.
+     */
     private long knownEndOffset;
+
+    /** End of the segments that were opened without a scan. They all precede the scanned ones. */
     private long trustedEndOffset;
+
+    /** End of the segments that were opened so far, and finally the log end. */
     private long endOffset;
+
     private int lastEpoch = -1;
     private long bytesCut;
     private long bytesScanned;
@@ -94,7 +120,8 @@ public final class LogRecovery {
      *     (P3)
      * @param names files in that directory
      * @throws NewerFormatException if an entry has a newer format than this version can read
-     * @throws IOException if the log needs that replay, or cannot be read or written
+     * @throws IOException if the log needs a journal that was not replayed, or cannot be read or
+     *     written
      */
     public static RecoveredLog run(
             SegmentContext context,
@@ -115,6 +142,11 @@ public final class LogRecovery {
         readClaims(cleanEndOffset);
         checkJournal(journal.notReplayed());
         openSegments(segmentBases());
+        check(
+                knownEndOffset <= endOffset || !damage.isEmpty(),
+                "the log ends at %d, below %d, but no damage was noted",
+                endOffset,
+                knownEndOffset);
         checkCommittedEnd(cleanEndOffset.isEmpty() && hasLostItsClaims());
         ProducerStates producers =
                 ProducerRecovery.atEnd(context, names, segments, verified, notes, damage);
@@ -128,8 +160,8 @@ public final class LogRecovery {
                 fsyncedEnd.lower(endOffset);
                 restoreIndexes(active);
             }
-            if (!names.isEmpty()) { // otherwise the checkpoint's fsync covers the empty segment's
-                // name
+            // A new log has only an empty segment. Writing the checkpoint forces its name too.
+            if (!names.isEmpty()) {
                 makeDurable(active, cleanEndOffset);
             }
             storeClaims(active, epochs);
@@ -159,22 +191,23 @@ public final class LogRecovery {
             notes.add(e.getMessage());
         }
         hasCheckpoint = read.isPresent();
-        if (read.isEmpty()) {
-            long start = segmentBases().stream().findFirst().orElse(0L);
-            if (!segmentBases().isEmpty()) {
-                notes.add("found no usable checkpoint, so every byte was verified");
-            }
-            read =
-                    Optional.of(
-                            new LogCheckpointFile(context.partition(), start, start, start, 0, 0));
-        }
-        checkpoint = read.get();
+        checkpoint = hasCheckpoint ? read.get() : checkpointThatClaimsNothing();
         fsyncedEnd = FsyncedEnd.read(files(), context.directory());
         knownEndOffset =
                 Math.max(
                         Math.max(checkpoint.recoveryPoint(), checkpoint.logStartOffset()),
                         Math.max(fsyncedEnd.offset(), cleanEndOffset.orElse(0)));
         endOffset = checkpoint.logStartOffset();
+    }
+
+    private LogCheckpointFile checkpointThatClaimsNothing() {
+        List<Long> bases = segmentBases();
+        long start = 0;
+        if (!bases.isEmpty()) {
+            start = bases.getFirst();
+            notes.add("found no usable checkpoint, so every byte was verified");
+        }
+        return new LogCheckpointFile(context.partition(), start, start, start, 0, 0);
     }
 
     private void checkJournal(Optional<String> notReplayed) throws IOException {
@@ -367,7 +400,10 @@ public final class LogRecovery {
         }
     }
 
-    /** Called before a truncation, because the next recovery finds no trace of it. */
+    /**
+     * Notes that the bytes to be removed may have been acknowledged. Call this before removing
+     * them: after a crash, the next recovery would find a log that looks whole.
+     */
     private void markTailSuspect() throws IOException {
         if (journal.ofNode() && flush == FlushPolicy.COMMIT && !cutMayHaveBeenAcknowledged) {
             LossSuspicion.TAIL_TRUNCATED.mark(files(), context.directory());
@@ -375,6 +411,7 @@ public final class LogRecovery {
         cutMayHaveBeenAcknowledged = true;
     }
 
+    /** Copies a torn tail to the file {@code torn-tail}, so that an operator can examine it. */
     private void saveTornTail(SegmentScan scan, BadTail tail) throws IOException {
         Path copy = context.directory().resolve("torn-tail");
         BackgroundDiskBudget room = tail.bytes() <= SMALL_TAIL_BYTES ? bytes -> {} : context.room();
@@ -388,8 +425,9 @@ public final class LogRecovery {
     }
 
     /**
-     * Returns the offset below which records were committed, and so durable. The last round of
-     * fsync and the rounds of the journal leave no other claim.
+     * Returns the offset below which records were committed, and so durable. This can be above
+     * {@link #knownEndOffset}: a round of fsync notes only the end of the round before it, and a
+     * round of the journal notes nothing.
      */
     private long committedEndOffset() {
         return flush == FlushPolicy.COMMIT ? fsyncedEnd.highWatermark() : 0;
@@ -415,8 +453,8 @@ public final class LogRecovery {
     }
 
     /**
-     * Makes a log suspect that may end below its committed records. It is not damaged, so that the
-     * replica with the most records is elected if all have lost some (P17).
+     * Marks the log as suspect if it may end below its committed records. It does not count as
+     * damaged, so that the replica with the most records is elected if all have lost some (P17).
      */
     private void checkCommittedEnd(boolean isUnknown) throws IOException {
         if (damage.isEmpty() && (isUnknown || endOffset < committedEndOffset())) {
@@ -578,14 +616,14 @@ public final class LogRecovery {
                         && checkpoint.dependsOnJournal()
                         && checkpoint.recoveryPoint() >= active.baseOffset()
                         && journal.keepKey().test(checkpoint.journalKey());
-        if (!(keepsKey && hasGrown)) {
+        if (!keepsKey || !hasGrown) {
             epochs.persistChanges();
         }
         if (!keepsKey) {
             writeCheckpoint();
         }
         if (!names.contains(context.directory().resolve(FsyncedEnd.FILE_NAME))) {
-            fsyncedEnd.open(); // the file shows the replay that the log has had a checkpoint
+            fsyncedEnd.open(); // tells a later replay that this log once had a checkpoint
         }
         if (damage.isEmpty() && hasGrown) {
             fsyncedEnd.raise(endOffset);

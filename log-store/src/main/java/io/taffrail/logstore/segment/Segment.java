@@ -41,11 +41,37 @@ public final class Segment {
     private final Path path;
     private final SegmentFileHandle file;
 
+    /**
+     * What readers may see of the file.
+     *
+     * <p>Invariant: the file has at least the bytes that the summary counts, unless it was damaged
+     * from outside. So an append writes before it replaces the summary, and a truncation replaces
+     * the summary before it shortens the file.
+     */
     private volatile SegmentSummary summary;
+
+    /** Number of truncations. A reader that sees it change must discard what it has found. */
     private final AtomicInteger generation = new AtomicInteger();
+
+    /** Position below which a socket may still refer to the file's pages; see {@link #lend}. */
     private final AtomicLong lentBytes = new AtomicLong();
-    private boolean discardedWrite; // needs the log's lock
-    private volatile SegmentIndexes activeIndexes; // null once closed
+
+    /**
+     * Whether a partial write was truncated away, which needs an fsync too. Needs the log's lock.
+     */
+    private boolean discardedWrite;
+
+    /**
+     * Indexes of the active segment, or null if the segment is closed.
+     *
+     * <p>Invariant: only a segment that has them takes appends.
+     */
+    private volatile SegmentIndexes activeIndexes;
+
+    /**
+     * Cached indexes of a closed segment. They are read or rebuilt if the garbage collector has
+     * freed them.
+     */
     private volatile SoftReference<SegmentIndexes> closedIndexes = new SoftReference<>(null);
 
     private Segment(SegmentContext context, long baseOffset, SegmentSummary summary) {
@@ -159,6 +185,11 @@ public final class Segment {
      */
     public void append(ByteBuffer[] bytes, List<EntryHeader> headers) throws IOException {
         SegmentSummary next = summary;
+        check(
+                activeIndexes != null,
+                "segment %d is closed, but got an append at %d",
+                baseOffset,
+                next.endOffset());
         file.forAppends(OpenMode.READ_WRITE).write(next.logBytes(), bytes);
         for (EntryHeader header : headers) {
             activeIndexes.add(header.buffer, header.at, baseOffset, next);
@@ -294,7 +325,9 @@ public final class Segment {
         LogFile open = file.forAppends(OpenMode.READ_WRITE);
         summary = prefix;
         indexes.truncateTo(position);
-        generation.incrementAndGet(); // first, so that no reader sends what it lends after this
+        // Change the generation before reading lentBytes. A reader that lends pages too late to be
+        // seen here then sees the new generation, and does not send them.
+        generation.incrementAndGet();
         if (position < lentBytes.get() && PrefixCopy.replace(context, path, open, position)) {
             lentBytes.set(0);
             file.onReplaced();
@@ -364,7 +397,8 @@ public final class Segment {
     }
 
     /**
-     * Does the same as {@link #release} unless that would close the file. Returns whether it did.
+     * Releases the file like {@link #release}, unless that would close it. Returns whether it was
+     * released.
      */
     public boolean releaseUnlessLast() {
         return file.releaseUnlessLast();
@@ -461,7 +495,8 @@ public final class Segment {
             Run run = extended(first, ahead, lastPosition, endOffset);
             if (run.bytes() > first.bytes()) {
                 return Optional.of(run);
-            } // otherwise the index points at damage, so continue after the first entry
+            }
+            // The index points at damage, so continue after the first entry.
         }
         return Optional.of(extended(first, scanner, lastPosition, endOffset));
     }
