@@ -276,10 +276,10 @@ final class FollowerReplica implements ReplicationTarget {
 
     @Override
     public Next diverged(long subscription, OptionalInt leadersEpoch, long endOffset) {
-        return change(() -> truncate(subscription, leadersEpoch, endOffset)).orElse(Next.FOLLOW);
+        return change(() -> resolveDivergence(subscription, leadersEpoch, endOffset)).orElse(Next.FOLLOW);
     }
 
-    private Next truncate(long subscription, OptionalInt leadersEpoch, long endOffset) {
+    private Next resolveDivergence(long subscription, OptionalInt leadersEpoch, long endOffset) {
         if (!state.isCurrent(subscription)) {
             return Next.FOLLOW;
         }
@@ -287,7 +287,7 @@ final class FollowerReplica implements ReplicationTarget {
                 leadersEpoch.isPresent()
                         ? log.endOfEpoch(leadersEpoch.getAsInt())
                         : Optional.empty();
-        long offset = state.cutOffset(endOffset, own, log.logStartOffset());
+        long offset = state.truncationOffset(endOffset, own, log.logStartOffset());
         if (offset == endOffset
                 && own.isPresent()
                 && own.get().leaderEpoch() == leadersEpoch.getAsInt()
@@ -295,7 +295,7 @@ final class FollowerReplica implements ReplicationTarget {
             offered = Optional.of(new OffsetAndEpoch(offset, leadersEpoch.getAsInt()));
             return Next.OPEN;
         }
-        return cut(offset);
+        return truncate(offset);
     }
 
     /** Returns whether the entries from {@code offset} on may be those that the leader has lost. */
@@ -305,22 +305,22 @@ final class FollowerReplica implements ReplicationTarget {
                 && offset < log.logEndOffset()
                 && log.damage().isEmpty()
                 && (offset >= log.highWatermark()
-                        || state.mayCutCommitted(entry, log.latestEpoch()));
+                        || state.mayTruncateCommitted(entry, log.latestEpoch()));
     }
 
-    private Next cut(long offset) {
+    private Next truncate(long offset) {
         offered = Optional.empty();
-        if (offset < log.highWatermark() && !state.mayCutCommitted(entry, log.latestEpoch())) {
+        if (offset < log.highWatermark() && !state.mayTruncateCommitted(entry, log.latestEpoch())) {
             contradict(offset);
             return pause();
         }
-        boolean free = state.mayCutDamage(entry, log.latestEpoch());
+        boolean outOfIsrAndElr = state.mayTruncateDamage(entry, log.latestEpoch());
         try {
             long before = log.logEndOffset();
             long end =
                     log.truncateTo(
                             offset,
-                            free
+                            outOfIsrAndElr
                                     ? TruncationReason.OUT_OF_ISR_AND_ELR
                                     : TruncationReason.DIVERGENCE);
             restoration.onDiverged(end);
@@ -386,7 +386,7 @@ final class FollowerReplica implements ReplicationTarget {
             contradict(from.offset());
             return pause();
         }
-        if (!state.mayDrop(entry) && !keepsWhatCounts(from) && !isInStore(from)) {
+        if (!state.mayDrop(entry) && !losesNothingCommitted(from) && !isInStore(from)) {
             LOG.warn(
                     "{}: this replica has to delete its log and copy the leader's. Waiting"
                             + " until the controller has removed it from the ISR and the ELR",
@@ -428,14 +428,14 @@ final class FollowerReplica implements ReplicationTarget {
         return !isOvertaken(from)
                 && lastEpoch().isPresent()
                 && from.offset() < log.highWatermark()
-                && !state.mayCutCommitted(entry, log.latestEpoch());
+                && !state.mayTruncateCommitted(entry, log.latestEpoch());
     }
 
     /**
      * Returns whether a replica in the ISR or ELR may begin again at {@code from}. All records that
      * it knows to be committed lie below that offset, where the leader has deleted them.
      */
-    private boolean keepsWhatCounts(RestartPoint from) {
+    private boolean losesNothingCommitted(RestartPoint from) {
         return !isOvertaken(from) && from.offset() >= log.highWatermark() && log.damage().isEmpty();
     }
 
@@ -474,7 +474,7 @@ final class FollowerReplica implements ReplicationTarget {
             return Next.FOLLOW;
         }
         if (offered.isPresent()) {
-            return cut(
+            return truncate(
                     offered.get().offset()); // the leader's log goes on, so the two diverge there
         }
         if (isUnfinishedMove() && !log.hasRoomForMove(entries.remaining())) {
@@ -631,7 +631,7 @@ final class FollowerReplica implements ReplicationTarget {
     }
 
     @Override
-    public AcknowledgedState vouched() {
+    public AcknowledgedState acknowledgedState() {
         // Read this first. If the log is truncated after that, the leader ignores the
         // acknowledgement, because it belongs to an old subscription.
         long number = subscription;

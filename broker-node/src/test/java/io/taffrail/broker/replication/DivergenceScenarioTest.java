@@ -103,8 +103,8 @@ class DivergenceScenarioTest {
         assertThat(script.subscription(2).outlastsLeader()).isFalse();
 
         FollowerReplica follower = (FollowerReplica) script.broker(2).target();
-        List<Boolean> announced = new ArrayList<>(List.of(follower.vouched().hasReaders()));
-        var _ = follower.subscribe(() -> announced.add(follower.vouched().hasReaders()));
+        List<Boolean> announced = new ArrayList<>(List.of(follower.acknowledgedState().hasReaders()));
+        var _ = follower.subscribe(() -> announced.add(follower.acknowledgedState().hasReaders()));
         follower.reads().subscribe(() -> {}).close();
         assertThat(announced).containsExactly(false, true);
     }
@@ -117,10 +117,10 @@ class DivergenceScenarioTest {
         script.follow(2);
         var waiting = script.append(1, "a");
         script.push(2);
-        ReplicationTarget.AcknowledgedState vouched = script.broker(2).target().vouched();
+        ReplicationTarget.AcknowledgedState acknowledged = script.broker(2).target().acknowledgedState();
         ReplicaSubscription former = script.subscription(2);
         script.elect(1, 1, 2);
-        former.acknowledged(vouched.offset(), 0, 0);
+        former.acknowledged(acknowledged.offset(), 0, 0);
         assertThat(script.broker(1).log().highWatermark()).isZero();
         assertThat(ReplicationScript.now(waiting).orElseThrow().error())
                 .isEqualTo(LogError.NOT_LEADER);
@@ -136,7 +136,7 @@ class DivergenceScenarioTest {
         script.follow(2);
         var waiting = script.append(1, "a");
         script.push(2);
-        ReplicationTarget.AcknowledgedState queued = script.broker(2).target().vouched();
+        ReplicationTarget.AcknowledgedState queued = script.broker(2).target().acknowledgedState();
         assertThat(queued.offset()).isEqualTo(1);
         ReplicaSubscription former = script.subscription(2);
         script.powerCut(2);

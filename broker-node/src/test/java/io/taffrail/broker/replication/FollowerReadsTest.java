@@ -39,7 +39,7 @@ class FollowerReadsTest {
     }
 
     private long subscription() {
-        return script.broker(2).target().vouched().subscription();
+        return script.broker(2).target().acknowledgedState().subscription();
     }
 
     private void assertStopped() {

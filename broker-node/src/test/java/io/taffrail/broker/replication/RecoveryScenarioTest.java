@@ -120,7 +120,7 @@ class RecoveryScenarioTest {
         script.broker(2).holdFsyncs();
         var waiting = script.append(1, "a");
         script.push(2);
-        assertThat(script.broker(2).target().vouched().offset()).isZero();
+        assertThat(script.broker(2).target().acknowledgedState().offset()).isZero();
         script.broker(2).processCrash();
         script.start(2);
         script.follow(2);

@@ -378,14 +378,14 @@ final class ReplicationScript {
 
     /** Acknowledges what the follower has stored. */
     void acknowledge(int id) throws IOException {
-        acknowledge(id, broker(id).target().vouched());
+        acknowledge(id, broker(id).target().acknowledgedState());
     }
 
     /** Acknowledges what the follower had stored at an earlier moment. */
-    void acknowledge(int id, ReplicationTarget.AcknowledgedState vouched) throws IOException {
+    void acknowledge(int id, ReplicationTarget.AcknowledgedState acknowledged) throws IOException {
         subscription(id)
                 .acknowledged(
-                        vouched.offset(), vouched.logStartOffset(), vouched.compactedOffset());
+                        acknowledged.offset(), acknowledged.logStartOffset(), acknowledged.compactedOffset());
         invariants.check();
     }
 
@@ -414,6 +414,6 @@ final class ReplicationScript {
     private boolean isOver(int id) {
         Following following = followings.get(id);
         return following.subscription.ended().isPresent()
-                || broker(id).target().vouched().subscription() != following.number;
+                || broker(id).target().acknowledgedState().subscription() != following.number;
     }
 }

@@ -56,7 +56,7 @@ final class AlterPartitionDecision {
         }
         PartitionEntry partition = found.get();
         Optional<LogFailure> refusal =
-                epochs(partition, proposal).or(() -> membership(partition, proposal));
+                checkEpochs(partition, proposal).or(() -> checkMembers(partition, proposal));
         if (refusal.isPresent()) {
             return ProposalOutcome.refused(refusal.get());
         }
@@ -72,7 +72,7 @@ final class AlterPartitionDecision {
                                             + ineligible
                                             + " may not be in the ISR at present")));
         }
-        return make(partition, proposal);
+        return apply(partition, proposal);
     }
 
     private Optional<PartitionEntry> partition(Proposal proposal) {
@@ -83,7 +83,7 @@ final class AlterPartitionDecision {
      * Returns a refusal if an epoch does not match. The order of the checks matters: a leader that
      * is ahead of this controller must not get the answer that it is stale.
      */
-    private Optional<LogFailure> epochs(PartitionEntry partition, Proposal proposal) {
+    private Optional<LogFailure> checkEpochs(PartitionEntry partition, Proposal proposal) {
         if (proposal.leaderEpoch() > partition.leaderEpoch()
                 || proposal.partitionEpoch() > partition.partitionEpoch()) {
             return Optional.of(
@@ -119,7 +119,7 @@ final class AlterPartitionDecision {
         return leader.isPresent() ? refusal.with("leader_id", leader.getAsInt()) : refusal;
     }
 
-    private Optional<LogFailure> membership(PartitionEntry partition, Proposal proposal) {
+    private Optional<LogFailure> checkMembers(PartitionEntry partition, Proposal proposal) {
         Set<Integer> members = members(proposal);
         boolean wellFormed =
                 members.size() == proposal.isr().size()
@@ -178,7 +178,7 @@ final class AlterPartitionDecision {
                 && replica.fault() == ReplicaFault.NONE;
     }
 
-    private ProposalOutcome make(PartitionEntry partition, Proposal proposal) {
+    private ProposalOutcome apply(PartitionEntry partition, Proposal proposal) {
         TopicEntry topic = draft.image().topic(proposal.topicId()).orElseThrow().topic();
         List<Integer> isr =
                 partition.replicas().stream()
@@ -198,7 +198,7 @@ final class AlterPartitionDecision {
                 partition,
                 change -> {
                     change.proposeIsr(sameMembers(partition, isr) ? partition.isr() : isr);
-                    change.bumpAnyway(); // P9: lets a leader withdraw what it proposed before
+                    change.incrementEpochAnyway(); // P9: lets a leader withdraw what it proposed before
                     if (proposal.recovered()) {
                         change.recovered();
                     }

@@ -131,7 +131,7 @@ final class DecisionBuilder {
         PartitionChangeBuilder draft =
                 new PartitionChangeBuilder(before, rules, image.featureLevel());
         edit.accept(draft);
-        draft.settle(new ReplicaEligibility(image, ledger.slow()), ledger)
+        draft.build(new ReplicaEligibility(image, ledger.slow()), ledger)
                 .ifPresent(after -> putPartition(before, after));
     }
 

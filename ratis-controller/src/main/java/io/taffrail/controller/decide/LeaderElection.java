@@ -44,7 +44,7 @@ final class LeaderElection {
         }
     }
 
-    private static final Comparator<SuspectLog> BY_WHAT_IT_HAS =
+    private static final Comparator<SuspectLog> BY_EPOCH_THEN_END =
             Comparator.comparingInt((SuspectLog log) -> log.lastEpoch().orElse(-1))
                     .thenComparingLong(SuspectLog::logEndOffset);
 
@@ -81,7 +81,7 @@ final class LeaderElection {
                 .map(id -> new Winner(id, false, Optional.empty()))
                 .or(this::bestSuspect)
                 .or(this::lastLeader)
-                .or(() -> anyone(favoured));
+                .or(() -> anyAvailable(favoured));
     }
 
     private Optional<Integer> fittest(Collection<Integer> members, List<Integer> favoured) {
@@ -128,7 +128,7 @@ final class LeaderElection {
         }
         ReplicaEntry best = suspects.get(0);
         for (ReplicaEntry replica : suspects) {
-            if (BY_WHAT_IT_HAS.compare(logOf(replica), logOf(best)) > 0) {
+            if (BY_EPOCH_THEN_END.compare(logOf(replica), logOf(best)) > 0) {
                 best = replica;
             }
         }
@@ -169,7 +169,7 @@ final class LeaderElection {
      * still have their log, then favoured replicas, then replicas that were not just added by a
      * move.
      */
-    private Optional<Winner> anyone(List<Integer> favoured) {
+    private Optional<Winner> anyAvailable(List<Integer> favoured) {
         if (!rules.uncleanElection()) {
             return Optional.empty();
         }

@@ -23,20 +23,20 @@ import java.util.function.UnaryOperator;
  * Builds the change of one partition's replicas, ISR, ELR and leader. A member that leaves the ISR
  * joins the ELR if the ISR is then below the effective min ISR. The ELR is cleared once the ISR
  * reaches the min ISR again (KIP-966). This is safe because the high watermark does not advance in
- * between (I3). {@link #settle} runs the election and increments the epochs.
+ * between (I3). {@link #build} runs the election and increments the epochs.
  */
 final class PartitionChangeBuilder {
     private final PartitionEntry from;
     private final TopicElectionSettings rules;
     private final int featureLevel;
     private final Set<Integer> isr;
-    private final Set<Integer> withoutClaim = new TreeSet<>();
+    private final Set<Integer> barredFromElr = new TreeSet<>();
     private List<ReplicaEntry> replicas;
     private List<Integer> adding;
     private List<Integer> removing;
     private List<Integer> handTo = List.of();
     private boolean recovering;
-    private boolean bumpAnyway;
+    private boolean incrementsEpochAnyway;
     private boolean electedUncleanly;
     private boolean byOperator;
     private boolean salvages;
@@ -61,9 +61,9 @@ final class PartitionChangeBuilder {
     }
 
     /** Removes a broker from ISR and ELR, because it may lack committed records. */
-    void dropClaim(int brokerId) {
+    void leaveIsrAndElr(int brokerId) {
         isr.remove(brokerId);
-        withoutClaim.add(brokerId);
+        barredFromElr.add(brokerId);
     }
 
     void proposeIsr(Collection<Integer> members) {
@@ -76,8 +76,8 @@ final class PartitionChangeBuilder {
     }
 
     /** Increments the partition epoch even if nothing else changes. */
-    void bumpAnyway() {
-        bumpAnyway = true;
+    void incrementEpochAnyway() {
+        incrementsEpochAnyway = true;
     }
 
     /**
@@ -120,7 +120,7 @@ final class PartitionChangeBuilder {
                 replicas.stream()
                         .filter(replica -> !brokerIds.contains(replica.brokerId()))
                         .toList();
-        brokerIds.forEach(this::dropClaim);
+        brokerIds.forEach(this::leaveIsrAndElr);
     }
 
     /**
@@ -166,7 +166,7 @@ final class PartitionChangeBuilder {
      * which records other replicas have.
      */
     void choose(int brokerId) {
-        dropAllClaims();
+        clearIsrAndElr();
         byOperator();
         chosen = Optional.of(Winner.unclean(brokerId));
     }
@@ -196,8 +196,8 @@ final class PartitionChangeBuilder {
     }
 
     /** Removes all replicas from ISR and ELR. */
-    private void dropAllClaims() {
-        replicas.forEach(replica -> dropClaim(replica.brokerId()));
+    private void clearIsrAndElr() {
+        replicas.forEach(replica -> leaveIsrAndElr(replica.brokerId()));
     }
 
     /**
@@ -205,12 +205,12 @@ final class PartitionChangeBuilder {
      * leader {@code suspect} lacks (I6). The other replicas were compared only with the old
      * leader's log, so they have to follow the new one before they rejoin the ISR.
      */
-    void succeed(int suspect, int heir) {
+    void replaceOutdatedLeader(int suspect, int heir) {
         if (!from.isr().contains(heir) && !from.elr().contains(heir)) {
             mayHaveLost(new PossibleLoss(PossibleLoss.Cause.UNCLEAN_ELECTION));
         }
-        dropAllClaims();
-        withoutClaim.remove(heir);
+        clearIsrAndElr();
+        barredFromElr.remove(heir);
         isr.add(heir);
         fault(suspect, ReplicaFault.SUSPECT);
     }
@@ -244,8 +244,8 @@ final class PartitionChangeBuilder {
     }
 
     /** Runs the election and returns the changed partition, or empty if nothing changed. */
-    Optional<PartitionEntry> settle(ReplicaEligibility eligibility, ControllerOnlyState ledger) {
-        dropFaultyClaims();
+    Optional<PartitionEntry> build(ReplicaEligibility eligibility, ControllerOnlyState ledger) {
+        removeFaultyMembers();
         completeMove();
         List<Integer> elr = elr(isr);
         PartitionEntry leaderless = with(OptionalInt.empty(), isr, elr, lastKnown(elr), recovering);
@@ -258,9 +258,9 @@ final class PartitionChangeBuilder {
         }
         PartitionEntry to =
                 winner.isPresent()
-                        ? led(winner.get())
+                        ? withLeader(winner.get())
                         : with(OptionalInt.empty(), isr, elr, lastKnown(elr), recovering);
-        return to.equals(from) && !bumpAnyway ? Optional.empty() : Optional.of(bumped(to));
+        return to.equals(from) && !incrementsEpochAnyway ? Optional.empty() : Optional.of(withNextEpochs(to));
     }
 
     private static OptionalInt leader(Optional<Winner> winner) {
@@ -280,21 +280,21 @@ final class PartitionChangeBuilder {
     }
 
     /** Removes faulty replicas from ISR and ELR, unless all members are faulty (P19, I10). */
-    private void dropFaultyClaims() {
-        List<ReplicaEntry> claimants =
+    private void removeFaultyMembers() {
+        List<ReplicaEntry> members =
                 replicas.stream()
                         .filter(replica -> isr.contains(replica.brokerId()) || isInElr(replica))
                         .toList();
-        if (!claimants.stream().allMatch(replica -> replica.fault().mayLackRecords())) {
-            claimants.stream()
+        if (!members.stream().allMatch(replica -> replica.fault().mayLackRecords())) {
+            members.stream()
                     .filter(replica -> replica.fault().mayLackRecords())
-                    .forEach(replica -> dropClaim(replica.brokerId()));
+                    .forEach(replica -> leaveIsrAndElr(replica.brokerId()));
         }
     }
 
     private boolean isInElr(ReplicaEntry replica) {
         return from.elr().contains(replica.brokerId())
-                && !withoutClaim.contains(replica.brokerId());
+                && !barredFromElr.contains(replica.brokerId());
     }
 
     /**
@@ -307,7 +307,7 @@ final class PartitionChangeBuilder {
         return favoured;
     }
 
-    private PartitionEntry led(Winner winner) {
+    private PartitionEntry withLeader(Winner winner) {
         OptionalInt leader = OptionalInt.of(winner.brokerId());
         if (winner.fromIsr()) {
             return with(leader, isr, elr(isr), List.of(), recovering);
@@ -338,7 +338,7 @@ final class PartitionChangeBuilder {
         Set<Integer> complete = new LinkedHashSet<>(from.elr());
         complete.addAll(from.isr());
         complete.removeAll(members);
-        complete.removeAll(withoutClaim);
+        complete.removeAll(barredFromElr);
         return List.copyOf(complete);
     }
 
@@ -347,9 +347,9 @@ final class PartitionChangeBuilder {
      * count applies, so that writes do not wait for unfinished copies.
      */
     private int minIsr() {
-        int shallBe = replicas.size() - removing.size();
-        int were = replicas.size() - adding.size();
-        return rules.effectiveMinIsr(Math.min(shallBe, were));
+        int countAfterMove = replicas.size() - removing.size();
+        int countBeforeMove = replicas.size() - adding.size();
+        return rules.effectiveMinIsr(Math.min(countAfterMove, countBeforeMove));
     }
 
     /**
@@ -404,7 +404,7 @@ final class PartitionChangeBuilder {
                 from.salvageEpoch());
     }
 
-    private PartitionEntry bumped(PartitionEntry to) {
+    private PartitionEntry withNextEpochs(PartitionEntry to) {
         boolean leaderChanged = !to.leader().equals(from.leader());
         boolean salvaged =
                 salvages

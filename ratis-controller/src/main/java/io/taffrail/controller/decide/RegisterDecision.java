@@ -62,7 +62,7 @@ final class RegisterDecision {
         for (DirectoryClaim claim : command.directories()) {
             draft.ledger(draft.ledger().withSlow(claim.id(), false));
         }
-        draft.forEachReplicaOn(command.brokerId(), this::leave);
+        draft.forEachReplicaOn(command.brokerId(), this::fenceReplica);
         before.ifPresent(known ->
                 known.directories()
                         .forEach(directory ->
@@ -169,7 +169,7 @@ final class RegisterDecision {
      * disk may only be unmounted, so it must not count as lost (P2).
      */
     private Optional<String> missingDirectory() {
-        if (comesWithAnEmptyDiskInstead()) {
+        if (replacesLostDisk()) {
             return Optional.empty();
         }
         List<String> missing = new ArrayList<>();
@@ -193,7 +193,7 @@ final class RegisterDecision {
         return missing.stream().findFirst();
     }
 
-    private boolean comesWithAnEmptyDiskInstead() {
+    private boolean replacesLostDisk() {
         return command.replaceLostDisk()
                 && command.directories().stream()
                         .allMatch(claim -> claim.storedBrokerEpoch().isEmpty());
@@ -246,10 +246,10 @@ final class RegisterDecision {
         return known.contains(new BrokerEntry.Directory(directory, true));
     }
 
-    private void leave(TopicEntry topic, PartitionEntry partition, ReplicaEntry replica) {
+    private void fenceReplica(TopicEntry topic, PartitionEntry partition, ReplicaEntry replica) {
         Optional<DirectoryClaim> claimed = claim(replica.directoryId());
         if (claimed.isEmpty()) {
-            fillAnew(topic, partition, replica);
+            replaceByEmptyReplica(topic, partition, replica);
             return;
         }
         DirectoryClaim claim = claimed.get();
@@ -261,7 +261,7 @@ final class RegisterDecision {
                         change.fault(command.brokerId(), ReplicaFault.NONE);
                     }
                     if (isOldCopy(claim)) {
-                        change.dropClaim(command.brokerId());
+                        change.leaveIsrAndElr(command.brokerId());
                         change.fault(command.brokerId(), ReplicaFault.LOST);
                     } else if (lostNothing(claim, draft.rules(topic), replica)
                             && !yieldsAfterFailure(draft.rules(topic), partition, replica)) {
@@ -271,7 +271,7 @@ final class RegisterDecision {
                             change.mayHaveLost(new PossibleLoss(PossibleLoss.Cause.FAILED_DISK));
                         }
                     } else {
-                        change.dropClaim(command.brokerId());
+                        change.leaveIsrAndElr(command.brokerId());
                     }
                 });
     }
@@ -280,22 +280,22 @@ final class RegisterDecision {
      * Replaces a replica whose directory is gone by an empty one on another disk. A replica on
      * another disk counts as another replica (P2).
      */
-    private void fillAnew(TopicEntry topic, PartitionEntry partition, ReplicaEntry gone) {
-        ReplicaLocation place = placer().add(command.brokerId());
+    private void replaceByEmptyReplica(TopicEntry topic, PartitionEntry partition, ReplicaEntry gone) {
+        ReplicaLocation location = placer().add(command.brokerId());
         ReplicaEntry empty =
                 new ReplicaEntry(
-                        place.brokerId(),
-                        place.directoryId(),
+                        location.brokerId(),
+                        location.directoryId(),
                         draft.rules(topic).flushOnCommit(),
                         ReplicaFault.NONE,
                         draft.at().index());
-        boolean oldCopy = isOldCopy(claim(place.directoryId()).orElseThrow());
+        boolean oldCopy = isOldCopy(claim(location.directoryId()).orElseThrow());
         draft.ledger(draft.ledger().withoutSuspect(partition, gone.brokerId()));
         draft.change(
                 topic,
                 partition,
                 change -> {
-                    change.dropClaim(gone.brokerId());
+                    change.leaveIsrAndElr(gone.brokerId());
                     change.replace(empty);
                     if (oldCopy) {
                         change.fault(gone.brokerId(), ReplicaFault.LOST);

@@ -70,7 +70,7 @@ final class ReplaceDiskDecision {
                 partition,
                 change -> {
                     change.fault(replica.brokerId(), ReplicaFault.LOST);
-                    change.dropClaim(replica.brokerId());
+                    change.leaveIsrAndElr(replica.brokerId());
                 });
     }
 }

@@ -169,7 +169,7 @@ final class ReportReplicaDecision {
                 draft.change(
                         topic().topic(),
                         partition,
-                        change -> change.succeed(report.brokerId(), id)));
+                        change -> change.replaceOutdatedLeader(report.brokerId(), id)));
     }
 
     /**
@@ -211,7 +211,7 @@ final class ReportReplicaDecision {
                 change -> {
                     change.fault(report.brokerId(), report.fault());
                     if (drop) {
-                        change.dropClaim(report.brokerId());
+                        change.leaveIsrAndElr(report.brokerId());
                     }
                 });
     }

@@ -94,7 +94,7 @@ public interface ReplicationTarget {
 
     /**
      * Takes over the leader's marks. May block if the leader's log start is above this log's. Calls
-     * no listener, so the caller must look at {@link #vouched} and {@link #isInSync} afterwards.
+     * no listener, so the caller must look at {@link #acknowledgedState} and {@link #isInSync} afterwards.
      */
     void marks(long subscription, LeaderOffsets marks);
 
@@ -126,10 +126,10 @@ public interface ReplicationTarget {
             boolean hasReaders) {}
 
     /** Returns what this replica can acknowledge now. May be called during an append. */
-    AcknowledgedState vouched();
+    AcknowledgedState acknowledgedState();
 
     /**
-     * Subscribes to changes of {@link #vouched} and {@link #isInSync}, and to the end of the epoch.
+     * Subscribes to changes of {@link #acknowledgedState} and {@link #isInSync}, and to the end of the epoch.
      * Several changes may cause a single call of {@code listener}, but the last change always
      * causes one. The listener must not block, and may be called on any thread.
      */

@@ -129,7 +129,7 @@ final class FollowerProgress {
      * Counts the follower as caught up, because the leader itself was paused. A follower is not
      * late for that (P12).
      */
-    void forgive(long now) {
+    void countAsCaughtUp(long now) {
         caughtUpAt = now;
         markAt = now;
     }

@@ -83,7 +83,7 @@ public class FollowerState {
      * @param leaderEndOffset where that epoch ends in the leader's log
      * @param ownEnd this log's largest epoch at or below the leader's, and where it ends
      */
-    public long cutOffset(long leaderEndOffset, Optional<OffsetAndEpoch> ownEnd, long logStart) {
+    public long truncationOffset(long leaderEndOffset, Optional<OffsetAndEpoch> ownEnd, long logStart) {
         return Math.max(
                 logStart, Math.min(leaderEndOffset, ownEnd.map(OffsetAndEpoch::offset).orElse(0L)));
     }
@@ -92,7 +92,7 @@ public class FollowerState {
      * Returns whether this replica may be repaired by a truncation: it is in neither ISR nor ELR,
      * and the epoch began after its own last entry (P19).
      */
-    public boolean mayCutDamage(PartitionEntry partition, OptionalInt lastEpoch) {
+    public boolean mayTruncateDamage(PartitionEntry partition, OptionalInt lastEpoch) {
         return mayDrop(partition) && lastEpoch.orElse(-1) < leaderEpoch;
     }
 
@@ -102,13 +102,13 @@ public class FollowerState {
      * last entry, or a fault of this replica. In any other case the leader's disk was set back to
      * an earlier state.
      */
-    public boolean mayCutCommitted(PartitionEntry partition, OptionalInt lastEpoch) {
+    public boolean mayTruncateCommitted(PartitionEntry partition, OptionalInt lastEpoch) {
         boolean faulty =
                 partition
                         .replicaOn(brokerId)
                         .filter(replica -> replica.fault().mayLackRecords())
                         .isPresent();
-        return mayCutDamage(partition, lastEpoch)
+        return mayTruncateDamage(partition, lastEpoch)
                 && (faulty || lastEpoch.orElse(-1) < partition.uncleanEpoch());
     }
 

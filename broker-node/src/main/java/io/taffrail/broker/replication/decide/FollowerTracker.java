@@ -19,20 +19,20 @@ import java.util.TreeMap;
  */
 final class FollowerTracker {
     /**
-     * Longest time between two calls of {@link #lookAfter}. After a longer one the leader itself
+     * Longest time between two calls of {@link #updateLag}. After a longer one the leader itself
      * was paused, and no follower counts as late (P12).
      */
-    private static final long OWN_PAUSE = Duration.ofSeconds(1).toNanos();
+    private static final long OWN_PAUSE_NANOS = Duration.ofSeconds(1).toNanos();
 
     private final int leaderId;
     private final ClusterMembers members;
     private final Map<Integer, FollowerProgress> byBroker = new TreeMap<>();
-    private long lookedAfterAt;
+    private long lagUpdatedAt;
 
     FollowerTracker(int leaderId, ClusterMembers members, long now) {
         this.leaderId = leaderId;
         this.members = members;
-        this.lookedAfterAt = now;
+        this.lagUpdatedAt = now;
     }
 
     /**
@@ -93,7 +93,7 @@ final class FollowerTracker {
         if (!isRegistered(open.brokerId(), open.brokerEpoch())) {
             return LeaderState.Opened.STALE_BROKER;
         }
-        return follower.get().isNewer(open) ? LeaderState.Opened.YES : LeaderState.Opened.PASSED;
+        return follower.get().isNewer(open) ? LeaderState.Opened.YES : LeaderState.Opened.SUPERSEDED;
     }
 
     /**
@@ -129,18 +129,18 @@ final class FollowerTracker {
     }
 
     /** Returns the progress of the followers that have subscribed in this epoch, by broker. */
-    List<LeaderState.FollowerPosition> standings(long now) {
-        List<LeaderState.FollowerPosition> standings = new ArrayList<>();
+    List<LeaderState.FollowerPosition> followerPositions(long now) {
+        List<LeaderState.FollowerPosition> followerPositions = new ArrayList<>();
         byBroker.forEach((id, follower) -> {
             if (follower.acknowledged().isPresent()) {
-                standings.add(
+                followerPositions.add(
                         new LeaderState.FollowerPosition(
                                 id,
                                 follower.acknowledged().getAsLong(),
                                 now - follower.caughtUpAt()));
             }
         });
-        return standings;
+        return followerPositions;
     }
 
     /** Returns whether these brokers have this log start durably, or a later one (P16). */
@@ -167,17 +167,17 @@ final class FollowerTracker {
      * Updates which followers are late. Must be called regularly, because a long gap between two
      * calls counts as a pause of the leader itself.
      */
-    void lookAfter(long logEndOffset, long now) {
-        if (now - lookedAfterAt > OWN_PAUSE) {
-            forgive(now);
+    void updateLag(long logEndOffset, long now) {
+        if (now - lagUpdatedAt > OWN_PAUSE_NANOS) {
+            countAsCaughtUp(now);
         }
-        lookedAfterAt = now;
+        lagUpdatedAt = now;
         byBroker.values().forEach(follower -> follower.noteTime(logEndOffset, now));
     }
 
     /** Counts all followers as caught up. */
-    void forgive(long now) {
-        byBroker.values().forEach(follower -> follower.forgive(now));
+    void countAsCaughtUp(long now) {
+        byBroker.values().forEach(follower -> follower.countAsCaughtUp(now));
     }
 
     /** Returns whether all followers have acknowledged all records below an offset. */

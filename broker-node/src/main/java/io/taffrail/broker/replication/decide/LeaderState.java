@@ -49,7 +49,7 @@ public class LeaderState {
         /** Accepted: the request sets the follower's acknowledged offset. */
         YES,
         /** Refused: a newer open request of the same follower was accepted before. */
-        PASSED,
+        SUPERSEDED,
         /** Refused: the follower has registered again since, or its broker is unknown here. */
         STALE_BROKER,
         /** Refused: the follower is not among the partition's replicas. */
@@ -147,9 +147,9 @@ public class LeaderState {
     public record FollowerPosition(int brokerId, long acknowledged, long behindNanos) {}
 
     /** Returns the progress of the followers that have subscribed in this epoch, by broker. */
-    public final List<FollowerPosition> standings(long now) {
-        passRest(now);
-        return followers.standings(now);
+    public final List<FollowerPosition> followerPositions(long now) {
+        discountRest(now);
+        return followers.followerPositions(now);
     }
 
     /** Returns the committed ISR and the replicas that a pending proposal would add (I3, I7). */
@@ -345,15 +345,15 @@ public class LeaderState {
      * Updates which followers are late. Must be called regularly, because a long gap between two
      * calls counts as a pause of the leader itself.
      */
-    public final void lookAfter(long logEndOffset, long now) {
-        passRest(now);
+    public final void updateLag(long logEndOffset, long now) {
+        discountRest(now);
         resting = false;
-        followers.lookAfter(logEndOffset, now);
+        followers.updateLag(logEndOffset, now);
     }
 
     /**
      * Begins a rest if time alone can change nothing: every replica is in sync and has every
-     * record. Returns whether it did. The next call of {@link #lookAfter} ends the rest, and is
+     * record. Returns whether it did. The next call of {@link #updateLag} ends the rest, and is
      * needed only after an append or another event.
      */
     public final boolean rest(long logEndOffset) {
@@ -367,9 +367,9 @@ public class LeaderState {
     }
 
     /** Keeps the time of a rest from counting as lag. */
-    private void passRest(long now) {
+    private void discountRest(long now) {
         if (resting) {
-            followers.forgive(now);
+            followers.countAsCaughtUp(now);
         }
     }
 
@@ -380,7 +380,7 @@ public class LeaderState {
      * @param logStartOffset the leader's log start, which replicas must have before they join (P16)
      */
     public final Optional<IsrProposal> takeProposal(long logStartOffset, long now) {
-        passRest(now);
+        discountRest(now);
         if (change.isIdle()) {
             beginChange(logStartOffset, now);
         }

@@ -98,7 +98,7 @@ final class LeaderFollowers implements ReplicationSource {
             return refused(open, "asks for epoch " + open.leaderEpoch());
         }
         return switch (progress.mayOpen(open)) {
-            case PASSED -> refused(open, "has sent a newer request");
+            case SUPERSEDED -> refused(open, "has sent a newer request");
             case STALE_BROKER ->
                     refused(open, "is not registered with broker epoch " + open.brokerEpoch());
             case NOT_A_REPLICA ->

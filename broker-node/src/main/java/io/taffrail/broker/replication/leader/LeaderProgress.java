@@ -175,9 +175,9 @@ final class LeaderProgress {
      * Updates which followers are late, and proposes the ISR that follows from it. Must be called
      * regularly.
      */
-    void lookAfterFollowers() {
+    void checkFollowers() {
         synchronized (this) {
-            state.lookAfter(log.logEndOffset(), clock.nanoTime());
+            state.updateLag(log.logEndOffset(), clock.nanoTime());
         }
         propose();
     }
@@ -256,8 +256,8 @@ final class LeaderProgress {
     }
 
     /** Returns the progress of the followers. */
-    synchronized List<LeaderState.FollowerPosition> standings() {
-        return state.standings(clock.nanoTime());
+    synchronized List<LeaderState.FollowerPosition> followerPositions() {
+        return state.followerPositions(clock.nanoTime());
     }
 
     /** Proposes a new ISR to the controller if the present one is wrong (I7). */

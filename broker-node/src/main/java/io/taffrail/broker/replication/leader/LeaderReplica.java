@@ -102,7 +102,7 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
                         progress,
                         tier,
                         this::logStartOffset,
-                        this::tellAll);
+                        this::notifyListeners);
         followers =
                 new LeaderFollowers(
                         log,
@@ -290,7 +290,7 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
 
     @Override
     public List<LeaderState.FollowerPosition> followers() {
-        return progress.standings();
+        return progress.followerPositions();
     }
 
     @Override
@@ -355,7 +355,7 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
 
     private void onCommitted() {
         appends.onCommitted(progress.marks().highWatermark());
-        tellAll();
+        notifyListeners();
     }
 
     /** Notifies readers and followers that the log start moved. Only the leader moves it (P16). */
@@ -369,7 +369,7 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
         partitionCount = partitions;
         hasSuccessor = hasSuccessor(partition);
         progress.partitionChanged(partition);
-        tellAll(); // also followers, whose subscriptions may have ended
+        notifyListeners(); // also followers, whose subscriptions may have ended
         logStarts.review();
     }
 
@@ -385,8 +385,8 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
      * Looks for followers that fell behind, or that hold records which this leader lacks. Must be
      * called regularly.
      */
-    private void lookAfterFollowers() {
-        progress.lookAfterFollowers();
+    private void checkFollowers() {
+        progress.checkFollowers();
         contradictions.look();
     }
 
@@ -410,7 +410,7 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
         if (epoch.end(why, progress::end)) {
             appends.end(why);
             logStarts.end(why);
-            tellAll();
+            notifyListeners();
         }
     }
 
@@ -423,7 +423,7 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
         boolean rests = false;
         try {
             expireWaiters();
-            lookAfterFollowers();
+            checkFollowers();
             rests = appends.isEmpty() && deletions.get() == 0 && progress.rest();
         } finally {
             if (!rests) {
@@ -438,7 +438,7 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
         }
     }
 
-    private void tellAll() {
+    private void notifyListeners() {
         readers.tell();
         followers.tell();
     }

@@ -412,7 +412,7 @@ final class FetcherSlot {
 
     /** Returns whether the marks may move the log start, which waits for the disk. */
     private boolean movesLogStart(Marked marked) {
-        return marked.marks().getLogStartOffset() > target.vouched().logStartOffset();
+        return marked.marks().getLogStartOffset() > target.acknowledgedState().logStartOffset();
     }
 
     /** Passes runs and marks to the replica, up to the first run that it refuses. On any thread. */
@@ -550,7 +550,7 @@ final class FetcherSlot {
         if (released || state != State.FOLLOWING) {
             return Optional.empty();
         }
-        Optional<AcknowledgedState> now = Optional.of(target.vouched());
+        Optional<AcknowledgedState> now = Optional.of(target.acknowledgedState());
         if (now.get().subscription() != subscription) {
             return Optional.empty();
         }
@@ -559,7 +559,7 @@ final class FetcherSlot {
             return Optional.empty();
         }
         acknowledged = now;
-        return now.map(vouched -> SubscriptionTranslator.toProto(number, vouched, servedBytes));
+        return now.map(acknowledged -> SubscriptionTranslator.toProto(number, acknowledged, servedBytes));
     }
 
     // The end

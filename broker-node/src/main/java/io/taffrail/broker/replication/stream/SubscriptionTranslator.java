@@ -63,15 +63,15 @@ final class SubscriptionTranslator {
                 open.getPlacedIndex());
     }
 
-    static SubscriptionAck toProto(int slot, AcknowledgedState vouched, long servedBytes) {
+    static SubscriptionAck toProto(int slot, AcknowledgedState acknowledged, long servedBytes) {
         return SubscriptionAck.newBuilder()
                 .setSlot(slot)
-                .setSubscription(vouched.subscription())
-                .setAcknowledgedOffset(vouched.offset())
-                .setLogStartOffset(vouched.logStartOffset())
-                .setCompactedOffset(vouched.compactedOffset())
+                .setSubscription(acknowledged.subscription())
+                .setAcknowledgedOffset(acknowledged.offset())
+                .setLogStartOffset(acknowledged.logStartOffset())
+                .setCompactedOffset(acknowledged.compactedOffset())
                 .setServedBytes(servedBytes)
-                .setWithoutReaders(!vouched.hasReaders())
+                .setWithoutReaders(!acknowledged.hasReaders())
                 .build();
     }
 

@@ -227,18 +227,18 @@ final class LeaderScript {
         return brokerEpochs.get(brokerId);
     }
 
-    /** Lets time pass, with a call of {@link LeaderState#lookAfter} every 100 ms. */
+    /** Lets time pass, with a call of {@link LeaderState#updateLag} every 100 ms. */
     LeaderScript after(long millis) {
         for (long passed = 0; passed < millis; passed += 100) {
             now += Duration.ofMillis(100).toNanos();
-            state.lookAfter(logEnd, now);
+            state.updateLag(logEnd, now);
         }
         return this;
     }
 
     LeaderScript pausedFor(long millis) {
         now += Duration.ofMillis(millis).toNanos();
-        state.lookAfter(logEnd, now);
+        state.updateLag(logEnd, now);
         return this;
     }
 

@@ -106,7 +106,7 @@ class LeaderStateTest {
         script.lead(List.of(1, 2), 2, 10, 10).open(2, 10);
         FollowerOpenRequest late = script.openOf(2, 10);
         script.open(2, 10);
-        assertThat(script.state().mayOpen(late)).isEqualTo(LeaderState.Opened.PASSED);
+        assertThat(script.state().mayOpen(late)).isEqualTo(LeaderState.Opened.SUPERSEDED);
     }
 
     @Test
@@ -387,7 +387,7 @@ class LeaderStateTest {
         assertThat(script.state().rest(10)).isTrue();
         long later = Duration.ofDays(1).toNanos();
         assertThat(script.state().takeProposal(0, later)).isEmpty();
-        assertThat(script.state().standings(2 * later))
+        assertThat(script.state().followerPositions(2 * later))
                 .extracting(LeaderState.FollowerPosition::behindNanos)
                 .containsOnly(0L);
     }

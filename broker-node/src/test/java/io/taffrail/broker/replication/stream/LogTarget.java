@@ -264,7 +264,7 @@ final class LogTarget implements ReplicationTarget, LogListener {
     }
 
     @Override
-    public AcknowledgedState vouched() {
+    public AcknowledgedState acknowledgedState() {
         return new AcknowledgedState(
                 subscription, log.durableEndOffset(), log.logStartOffset(), 0, hasReaders);
     }

@@ -17,8 +17,8 @@ class WrongFollowerState extends FollowerState {
     static FollowerState cutsWhatIsCommitted(int brokerId, int leaderEpoch) {
         return new WrongFollowerState(brokerId, leaderEpoch) {
             @Override
-            public boolean mayCutCommitted(PartitionEntry partition, OptionalInt lastEpoch) {
-                return mayCutDamage(partition, lastEpoch);
+            public boolean mayTruncateCommitted(PartitionEntry partition, OptionalInt lastEpoch) {
+                return mayTruncateDamage(partition, lastEpoch);
             }
         };
     }
@@ -26,7 +26,7 @@ class WrongFollowerState extends FollowerState {
     static FollowerState cutsNothing(int brokerId, int leaderEpoch) {
         return new WrongFollowerState(brokerId, leaderEpoch) {
             @Override
-            public long cutOffset(
+            public long truncationOffset(
                     long leaderEndOffset, Optional<OffsetAndEpoch> ownEnd, long logStart) {
                 return Long.MAX_VALUE;
             }
