@@ -37,8 +37,22 @@ import org.slf4j.LoggerFactory;
  * Replica of this broker that follows a leader, in one leader epoch, until {@link #end}. {@link
  * FollowerState} decides, and this class changes the log accordingly.
  *
+ * <p>It begins with {@link #open}, which names the log's end and last epoch. The leader compares
+ * them with its own log, and gives one of three answers (P12):
+ *
+ * <ul>
+ *   <li>{@link #accepted}: the logs agree. Entries and high watermarks follow.
+ *   <li>{@link #diverged}: this replica truncates its log, and opens again.
+ *   <li>{@link #restart}: this replica deletes its log, and opens again.
+ * </ul>
+ *
+ * <p>It does not obey the last two blindly. If it would lose committed records, and neither an
+ * unclean election nor a fault of its own explains that, it keeps them and reports that it
+ * contradicts the leader (I6).
+ *
  * <p>Every change of the log holds the replica's lock and passes its fence. After {@link #end}
- * returned, no append or truncation of this epoch begins. The metadata thread never takes the lock.
+ * returned, no append or truncation of this epoch begins. The metadata thread never takes the lock,
+ * because a write that hangs would stop it.
  */
 final class FollowerReplica implements ReplicationTarget {
     private static final Logger LOG = LoggerFactory.getLogger(FollowerReplica.class);
@@ -57,21 +71,49 @@ final class FollowerReplica implements ReplicationTarget {
     private final RoleFence fence = new RoleFence();
     private final Object lock = new Object();
     private final FollowerState state; // guarded by lock
-    private volatile boolean caughtUp; // set under lock
-    private boolean contradicted; // guarded by lock
-    private OptionalLong badEntryOffset = OptionalLong.empty(); // guarded by lock
 
     /**
-     * End of a shortened leader's log, while this log goes beyond it. The replica then offers only
-     * that part, joins the ISR, and replaces the leader with all of its records (P19).
+     * Whether this replica has had all that its leader knew to be committed. Once it is true, it
+     * stays true for the epoch. Set under the lock.
      */
-    private volatile Optional<OffsetAndEpoch> offered = Optional.empty(); // set under lock
+    private volatile boolean caughtUp;
 
+    /**
+     * Whether a contradiction was logged, so that retries do not repeat it. Guarded by the lock.
+     */
+    private boolean contradicted;
+
+    /** Start of the last run, if that had a damaged entry (P19). Guarded by the lock. */
+    private OptionalLong badEntryOffset = OptionalLong.empty();
+
+    /**
+     * End of the part that this log shares with a damaged leader that has lost its last records
+     * (P19). Empty in all other cases. While it is present, this replica acknowledges nothing above
+     * it, appends nothing, and serves no reader. Set under the lock.
+     *
+     * <p>For example, the leader's log now ends at 80, and this one at 100. Truncating as usual
+     * would delete what may be the last copy of 80 to 99. So this replica offers a log that ends at
+     * 80, joins the ISR, and replaces the damaged leader with all 100 records. It truncates only if
+     * the leader sends an entry at 80.
+     */
+    private volatile Optional<OffsetAndEpoch> offered = Optional.empty();
+
+    /** Newest metadata of the partition, always of {@link #leaderEpoch}. */
     private volatile PartitionEntry entry;
 
+    /**
+     * Copy of the state's subscription number, so that an acknowledgement need not wait for an
+     * append that holds the lock. Whenever the lock is free, the two are equal.
+     */
     private volatile long subscription = -1;
+
+    /**
+     * Last high watermark from the leader. Until the first, it is so high that no log reaches it.
+     */
     private volatile long leaderHighWatermark = Long.MAX_VALUE;
-    private volatile boolean requested; // a subscription, in this epoch
+
+    /** Whether a subscription was requested in this epoch. */
+    private volatile boolean requested;
 
     /**
      * @param subscriptions source of numbers that rise over all replicas of this process
@@ -235,6 +277,12 @@ final class FollowerReplica implements ReplicationTarget {
         synchronized (lock) {
             state.opening(subscriptions.getAsLong());
             subscription = state.subscription();
+            long endOffset = log.logEndOffset();
+            OptionalInt lastEpoch = lastEpoch();
+            if (offered.isPresent()) {
+                endOffset = offered.get().offset();
+                lastEpoch = OptionalInt.of(offered.get().leaderEpoch());
+            }
             open =
                     new FollowerOpenRequest(
                             environment.brokerId(),
@@ -242,12 +290,12 @@ final class FollowerReplica implements ReplicationTarget {
                             state.subscription(),
                             environment.directoryId(),
                             leaderEpoch,
-                            offered.map(OffsetAndEpoch::offset).orElse(log.logEndOffset()),
-                            offered.map(end -> OptionalInt.of(end.leaderEpoch()))
-                                    .orElse(lastEpoch()),
+                            endOffset,
+                            lastEpoch,
                             log.tombstoneHorizon(),
                             entry.replicaOn(environment.brokerId()).orElseThrow().placedIndex());
         }
+        // The leader counts the end in this request as acknowledged, so it must be durable first.
         return log.whenDurable(open.logEndOffset()).thenApply(durable -> open);
     }
 
@@ -276,7 +324,8 @@ final class FollowerReplica implements ReplicationTarget {
 
     @Override
     public Next diverged(long subscription, OptionalInt leadersEpoch, long endOffset) {
-        return change(() -> resolveDivergence(subscription, leadersEpoch, endOffset)).orElse(Next.FOLLOW);
+        return change(() -> resolveDivergence(subscription, leadersEpoch, endOffset))
+                .orElse(Next.FOLLOW);
     }
 
     private Next resolveDivergence(long subscription, OptionalInt leadersEpoch, long endOffset) {
@@ -308,6 +357,10 @@ final class FollowerReplica implements ReplicationTarget {
                         || state.mayTruncateCommitted(entry, log.latestEpoch()));
     }
 
+    /**
+     * Truncates the log, unless that would remove committed records without a reason that I6
+     * accepts.
+     */
     private Next truncate(long offset) {
         offered = Optional.empty();
         if (offset < log.highWatermark() && !state.mayTruncateCommitted(entry, log.latestEpoch())) {
@@ -444,12 +497,17 @@ final class FollowerReplica implements ReplicationTarget {
      * member of the ISR or ELR then loses nothing if it begins again there (S8).
      */
     private boolean isInStore(RestartPoint from) {
-        return log.logEndOffset() < from.offset()
-                && reads.tier()
-                        .filter(tier -> from.offset() <= tier.state().uploadedEndOffset())
-                        .isPresent();
+        if (log.logEndOffset() >= from.offset()) {
+            return false;
+        }
+        Optional<ReplicaTier> tier = reads.tier();
+        return tier.isPresent() && from.offset() <= tier.get().state().uploadedEndOffset();
     }
 
+    /**
+     * Returns whether this log ends below the point of the restart or below a tombstone horizon, so
+     * that it cannot be continued (P16, P22).
+     */
     private boolean isOvertaken(RestartPoint from) {
         long horizons = Math.max(from.tombstoneHorizon(), log.tombstoneHorizon());
         return log.logEndOffset() < Math.max(from.offset(), horizons);
@@ -474,8 +532,8 @@ final class FollowerReplica implements ReplicationTarget {
             return Next.FOLLOW;
         }
         if (offered.isPresent()) {
-            return truncate(
-                    offered.get().offset()); // the leader's log goes on, so the two diverge there
+            // The leader has an entry after the offered end, so the two logs diverge there.
+            return truncate(offered.get().offset());
         }
         if (isUnfinishedMove() && !log.hasRoomForMove(entries.remaining())) {
             return pause(); // a move must not make this broker refuse the writes of other logs
@@ -492,7 +550,9 @@ final class FollowerReplica implements ReplicationTarget {
         }
         if (appended.logEndOffset() >= entry.endOfShortenedLeader().orElse(Long.MAX_VALUE)
                 && mayRestore()) {
-            pause(); // an acknowledgement would make this replica the leader, without its kept end
+            // An acknowledgement could make this replica the leader before it has restored the
+            // entries that its repair has kept (P19).
+            pause();
             return Next.OPEN;
         }
         makeDurable(appended.logEndOffset());
@@ -558,7 +618,8 @@ final class FollowerReplica implements ReplicationTarget {
             return false;
         }
         OptionalLong end = state.servedEnd(marks.highWatermark(), log.logEndOffset());
-        // After an accepted loss, this log may lack a marker that the leader remembers.
+        // After an accepted loss, this log may lack a transaction marker that the leader remembers.
+        // Its stable offset is then lower, and readers would wait here for longer than there.
         boolean waitsLonger = log.visibility(end.orElse(0)).endOffset() < marks.stableOffset();
         return reads.serveBelow(waitsLonger ? OptionalLong.empty() : end, subscription);
     }
@@ -573,14 +634,17 @@ final class FollowerReplica implements ReplicationTarget {
         return reads.traffic().takeServedBytes();
     }
 
-    /** Returns whether the marks show for the first time that this replica has caught up. */
+    /**
+     * Adopts the leader's high watermark, tombstone horizon and log start, which are called its
+     * marks. Returns whether they show for the first time that this replica has caught up.
+     */
     private boolean takeMarks(long subscription, LeaderOffsets marks) {
         if (!state.isCurrent(subscription) || !state.isFollowing()) {
             return false;
         }
         if (Math.max(marks.highWatermark().orElse(0), marks.logStartOffset())
                 > offeredEndOffset()) {
-            return false; // of entries that this log does not share
+            return false; // they cover entries of the leader that this log does not have
         }
         marks.highWatermark().ifPresent(this::highWatermark);
         horizon.onLeaders(marks.tombstoneHorizon());

@@ -103,7 +103,8 @@ class DivergenceScenarioTest {
         assertThat(script.subscription(2).outlastsLeader()).isFalse();
 
         FollowerReplica follower = (FollowerReplica) script.broker(2).target();
-        List<Boolean> announced = new ArrayList<>(List.of(follower.acknowledgedState().hasReaders()));
+        List<Boolean> announced =
+                new ArrayList<>(List.of(follower.acknowledgedState().hasReaders()));
         var _ = follower.subscribe(() -> announced.add(follower.acknowledgedState().hasReaders()));
         follower.reads().subscribe(() -> {}).close();
         assertThat(announced).containsExactly(false, true);
@@ -117,7 +118,8 @@ class DivergenceScenarioTest {
         script.follow(2);
         var waiting = script.append(1, "a");
         script.push(2);
-        ReplicationTarget.AcknowledgedState acknowledged = script.broker(2).target().acknowledgedState();
+        ReplicationTarget.AcknowledgedState acknowledged =
+                script.broker(2).target().acknowledgedState();
         ReplicaSubscription former = script.subscription(2);
         script.elect(1, 1, 2);
         former.acknowledged(acknowledged.offset(), 0, 0);

@@ -385,7 +385,9 @@ final class ReplicationScript {
     void acknowledge(int id, ReplicationTarget.AcknowledgedState acknowledged) throws IOException {
         subscription(id)
                 .acknowledged(
-                        acknowledged.offset(), acknowledged.logStartOffset(), acknowledged.compactedOffset());
+                        acknowledged.offset(),
+                        acknowledged.logStartOffset(),
+                        acknowledged.compactedOffset());
         invariants.check();
     }
 

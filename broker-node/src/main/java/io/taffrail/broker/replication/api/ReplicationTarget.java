@@ -94,7 +94,8 @@ public interface ReplicationTarget {
 
     /**
      * Takes over the leader's marks. May block if the leader's log start is above this log's. Calls
-     * no listener, so the caller must look at {@link #acknowledgedState} and {@link #isInSync} afterwards.
+     * no listener, so the caller must look at {@link #acknowledgedState} and {@link #isInSync}
+     * afterwards.
      */
     void marks(long subscription, LeaderOffsets marks);
 
@@ -129,9 +130,9 @@ public interface ReplicationTarget {
     AcknowledgedState acknowledgedState();
 
     /**
-     * Subscribes to changes of {@link #acknowledgedState} and {@link #isInSync}, and to the end of the epoch.
-     * Several changes may cause a single call of {@code listener}, but the last change always
-     * causes one. The listener must not block, and may be called on any thread.
+     * Subscribes to changes of {@link #acknowledgedState} and {@link #isInSync}, and to the end of
+     * the epoch. Several changes may cause a single call of {@code listener}, but the last change
+     * always causes one. The listener must not block, and may be called on any thread.
      */
     ListenerRegistration subscribe(Runnable listener);
 }

@@ -1,21 +1,47 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.decide;
 
+import static io.taffrail.model.Invariants.check;
+
 import java.util.OptionalLong;
 
 /**
- * Progress of one follower as its leader knows it: what it acknowledged, under which subscription,
- * and when it was last at the log end. Times are in nanoseconds of one clock.
+ * Progress of one follower as its leader knows it, in one leader epoch: what it acknowledged, under
+ * which subscription, and when it was last at the log end. Owned by {@link FollowerTracker}. Times
+ * are in nanoseconds of one clock.
  */
 final class FollowerProgress {
+    /**
+     * Index of the metadata change that assigned this replica. A replica that is removed and added
+     * again has another one, and inherits no progress (P12).
+     */
     private final long placedIndex;
+
+    // These two name the newest accepted open request, and are -1 before the first. As a pair they
+    // only rise, with the broker epoch first, because a new process counts from the start again.
     private long brokerEpoch = -1;
     private long subscription = -1;
+
+    /**
+     * The follower has the leader's entries below this offset. It is empty until the first open
+     * request is accepted. Within a subscription it never falls. A new subscription may lower it,
+     * because the follower may have truncated its log or lost its end (P12).
+     */
     private OptionalLong acknowledged = OptionalLong.empty();
+
+    /** Set by a comparison that finds a divergence, and cleared by the next accepted request. */
     private OptionalLong divergedAt = OptionalLong.empty();
+
+    // What the follower has reported in this subscription. Both begin at 0 and never fall in it.
     private long logStartOffset;
     private long compactedOffset;
+
+    /**
+     * The follower has all that the leader's log held at this time. Never after {@link #markAt}.
+     */
     private long caughtUpAt;
+
+    // The follower's next goal: the leader's log ended at markOffset at the time markAt.
     private long markOffset;
     private long markAt;
 
@@ -83,6 +109,7 @@ final class FollowerProgress {
      * one (P12).
      */
     void opened(FollowerOpenRequest open, long logEndOffset, long now) {
+        check(isNewer(open), "the open request %s is not newer than the last accepted one", open);
         brokerEpoch = open.brokerEpoch();
         subscription = open.subscription();
         acknowledged = OptionalLong.of(open.logEndOffset());
@@ -115,7 +142,11 @@ final class FollowerProgress {
 
     /**
      * Compares the follower with the log end of a moment ago. Under a steady load it never reaches
-     * the present one.
+     * the present log end, and would always look late.
+     *
+     * <p>For example, the log ends at 100 at 0 ms, which becomes the mark. At 5 ms the follower
+     * acknowledges 100, but the log ends at 130. The follower counts as caught up at 0 ms, so its
+     * lag is 5 ms. The next mark is 130 at 5 ms.
      */
     private void noteCaughtUp(long offset, long logEndOffset, long now) {
         if (offset >= markOffset) {

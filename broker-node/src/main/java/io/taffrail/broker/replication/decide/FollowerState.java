@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.decide;
 
+import static io.taffrail.model.Invariants.check;
+
 import io.taffrail.model.OffsetAndEpoch;
 import io.taffrail.model.cluster.PartitionEntry;
+import io.taffrail.model.cluster.ReplicaEntry;
 import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.OptionalLong;
@@ -17,7 +20,18 @@ import java.util.OptionalLong;
 public class FollowerState {
     private final int brokerId;
     private final int leaderEpoch;
+
+    /**
+     * Number of the newest subscription that was requested, or -1 at the start and after a pause.
+     * Each request has a higher number than all before it, so a late message of an earlier
+     * subscription never matches (P12).
+     */
     private long subscription = -1;
+
+    /**
+     * Whether the leader has accepted that subscription. Entries are appended only while this is
+     * true, because only then has the leader compared the two logs.
+     */
     private boolean following;
 
     public FollowerState(int brokerId, int leaderEpoch) {
@@ -41,6 +55,7 @@ public class FollowerState {
 
     /** Starts a new subscription. Messages in flight for an earlier one are ignored from now on. */
     public final void opening(long number) {
+        check(number > subscription, "subscription %d is requested after %d", number, subscription);
         subscription = number;
         following = false;
     }
@@ -80,12 +95,25 @@ public class FollowerState {
      * below this log's last one. The result is the smaller of two offsets: the end of that epoch in
      * the leader's log, and the end of this log's largest epoch at or below it (KIP-279).
      *
+     * <p>For example:
+     *
+     * <pre>
+     * offsets   0-39     40-49    50-69
+     * leader    epoch 1  epoch 1  epoch 3
+     * follower  epoch 1  epoch 2  epoch 2
+     * </pre>
+     *
+     * <p>The follower asks about epoch 2, which the leader never had. The leader answers that epoch
+     * 1 ends at 50. In the follower's log it ends at 40, so the follower truncates to 40 and asks
+     * again. Truncating to 50 would keep ten records that differ from the leader's.
+     *
      * @param leaderEndOffset where that epoch ends in the leader's log
      * @param ownEnd this log's largest epoch at or below the leader's, and where it ends
      */
-    public long truncationOffset(long leaderEndOffset, Optional<OffsetAndEpoch> ownEnd, long logStart) {
-        return Math.max(
-                logStart, Math.min(leaderEndOffset, ownEnd.map(OffsetAndEpoch::offset).orElse(0L)));
+    public long truncationOffset(
+            long leaderEndOffset, Optional<OffsetAndEpoch> ownEnd, long logStart) {
+        long ownEndOffset = ownEnd.isPresent() ? ownEnd.get().offset() : 0;
+        return Math.max(logStart, Math.min(leaderEndOffset, ownEndOffset));
     }
 
     /**
@@ -103,13 +131,10 @@ public class FollowerState {
      * an earlier state.
      */
     public boolean mayTruncateCommitted(PartitionEntry partition, OptionalInt lastEpoch) {
-        boolean faulty =
-                partition
-                        .replicaOn(brokerId)
-                        .filter(replica -> replica.fault().mayLackRecords())
-                        .isPresent();
-        return mayTruncateDamage(partition, lastEpoch)
-                && (faulty || lastEpoch.orElse(-1) < partition.uncleanEpoch());
+        Optional<ReplicaEntry> own = partition.replicaOn(brokerId);
+        boolean faulty = own.isPresent() && own.get().fault().mayLackRecords();
+        boolean uncleanElectionSince = lastEpoch.orElse(-1) < partition.uncleanEpoch();
+        return mayTruncateDamage(partition, lastEpoch) && (faulty || uncleanElectionSince);
     }
 
     /** Returns whether this replica may delete all of its records: it is in neither ISR nor ELR. */

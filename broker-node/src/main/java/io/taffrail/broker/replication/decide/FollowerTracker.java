@@ -26,7 +26,13 @@ final class FollowerTracker {
 
     private final int leaderId;
     private final ClusterMembers members;
+
+    /**
+     * Has exactly one entry for each assigned replica except the leader's, whether it is in the ISR
+     * or not. {@link #assign} keeps it so.
+     */
     private final Map<Integer, FollowerProgress> byBroker = new TreeMap<>();
+
     private long lagUpdatedAt;
 
     FollowerTracker(int leaderId, ClusterMembers members, long now) {
@@ -41,10 +47,8 @@ final class FollowerTracker {
      */
     void assign(PartitionEntry partition, long logEndOffset, long now) {
         for (ReplicaEntry replica : partition.replicas()) {
-            boolean isKnown =
-                    find(replica.brokerId())
-                            .filter(known -> known.placedIndex() == replica.placedIndex())
-                            .isPresent();
+            FollowerProgress known = byBroker.get(replica.brokerId());
+            boolean isKnown = known != null && known.placedIndex() == replica.placedIndex();
             if (replica.brokerId() != leaderId && !isKnown) {
                 byBroker.put(
                         replica.brokerId(),
@@ -57,10 +61,6 @@ final class FollowerTracker {
     /** Returns the progress of an assigned follower. */
     FollowerProgress get(int brokerId) {
         return Objects.requireNonNull(byBroker.get(brokerId));
-    }
-
-    private Optional<FollowerProgress> find(int brokerId) {
-        return Optional.ofNullable(byBroker.get(brokerId));
     }
 
     /**
@@ -77,35 +77,39 @@ final class FollowerTracker {
      * known.
      */
     OptionalLong divergedAt(int brokerId) {
-        return find(brokerId).map(FollowerProgress::divergedAt).orElse(OptionalLong.empty());
+        FollowerProgress follower = byBroker.get(brokerId);
+        return follower == null ? OptionalLong.empty() : follower.divergedAt();
     }
 
     void diverged(int brokerId, long offset) {
-        find(brokerId).ifPresent(follower -> follower.diverged(offset));
+        FollowerProgress follower = byBroker.get(brokerId);
+        if (follower != null) {
+            follower.diverged(offset);
+        }
     }
 
     /** Returns whether to accept an open request. Changes nothing. */
     LeaderState.Opened mayOpen(FollowerOpenRequest open, PartitionEntry partition) {
-        Optional<FollowerProgress> follower = find(open.brokerId());
-        if (follower.isEmpty() || !isAssigned(open, partition)) {
+        FollowerProgress follower = byBroker.get(open.brokerId());
+        if (follower == null || !isAssigned(open, partition)) {
             return LeaderState.Opened.NOT_A_REPLICA;
         }
         if (!isRegistered(open.brokerId(), open.brokerEpoch())) {
             return LeaderState.Opened.STALE_BROKER;
         }
-        return follower.get().isNewer(open) ? LeaderState.Opened.YES : LeaderState.Opened.SUPERSEDED;
+        return follower.isNewer(open) ? LeaderState.Opened.YES : LeaderState.Opened.SUPERSEDED;
     }
 
     /**
-     * Returns false also for a replica that was removed and added again, until its broker knows
-     * that. It may then delete its log, so it must not join the ISR before (P12).
+     * Returns whether the request comes from the replica that the metadata names. A replica that
+     * was removed and added again does not count until its broker knows that. The broker may then
+     * delete the log, so the replica must not join the ISR before (P12).
      */
     private static boolean isAssigned(FollowerOpenRequest open, PartitionEntry partition) {
-        return partition
-                .replicaOn(open.brokerId())
-                .filter(replica -> replica.directoryId().equals(open.directoryId()))
-                .filter(replica -> replica.placedIndex() == open.placedIndex())
-                .isPresent();
+        Optional<ReplicaEntry> replica = partition.replicaOn(open.brokerId());
+        return replica.isPresent()
+                && replica.get().directoryId().equals(open.directoryId())
+                && replica.get().placedIndex() == open.placedIndex();
     }
 
     /**
@@ -130,17 +134,17 @@ final class FollowerTracker {
 
     /** Returns the progress of the followers that have subscribed in this epoch, by broker. */
     List<LeaderState.FollowerPosition> followerPositions(long now) {
-        List<LeaderState.FollowerPosition> followerPositions = new ArrayList<>();
-        byBroker.forEach((id, follower) -> {
-            if (follower.acknowledged().isPresent()) {
-                followerPositions.add(
+        List<LeaderState.FollowerPosition> positions = new ArrayList<>();
+        for (Map.Entry<Integer, FollowerProgress> each : byBroker.entrySet()) {
+            OptionalLong acknowledged = each.getValue().acknowledged();
+            if (acknowledged.isPresent()) {
+                long behindNanos = now - each.getValue().caughtUpAt();
+                positions.add(
                         new LeaderState.FollowerPosition(
-                                id,
-                                follower.acknowledged().getAsLong(),
-                                now - follower.caughtUpAt()));
+                                each.getKey(), acknowledged.getAsLong(), behindNanos));
             }
-        });
-        return followerPositions;
+        }
+        return positions;
     }
 
     /** Returns whether these brokers have this log start durably, or a later one (P16). */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.decide;
 
+import static io.taffrail.model.Invariants.check;
+
 import io.taffrail.model.cluster.PartitionEntry;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -13,12 +15,38 @@ import java.util.TreeSet;
  * Change of the ISR that a leader has proposed. The proposal is sent again while its result is
  * unknown, until the metadata shows a newer partition epoch (P9). Owned by {@link LeaderState}, and
  * used by its thread only.
+ *
+ * <p>A refusal does not always end a proposal. Take the ISR 1,2 at partition epoch 7:
+ *
+ * <ol>
+ *   <li>The leader proposes 1,2,3. The request times out, but may still reach the controller.
+ *   <li>The second attempt is refused, because broker 3 is fenced at that moment.
+ *   <li>If the leader now stopped waiting for broker 3, the first attempt could still arrive and
+ *       add it, without the records that were committed meanwhile.
+ *   <li>So the leader keeps waiting, and proposes 1,2. Whichever proposal is accepted creates
+ *       partition epoch 8, which makes the other one stale.
+ * </ol>
  */
 final class IsrChange {
     private final ClusterMembers members;
-    private final Set<Integer> ineligible = new TreeSet<>(); // until the metadata changes (P9)
-    private PendingProposal pending; // null if there is none
-    private boolean outdated; // the metadata has changed since that proposal began
+
+    /**
+     * Brokers that the controller has refused. They are not proposed again until the metadata
+     * changes (P9).
+     */
+    private final Set<Integer> ineligible = new TreeSet<>();
+
+    /**
+     * The only undecided proposal, or null. It is always based on the partition epoch of the
+     * leader's present metadata, because {@link #onPartitionEpoch} drops it when that epoch rises.
+     */
+    private PendingProposal pending;
+
+    /**
+     * Whether the metadata has changed since that proposal began. A refusal then makes nobody
+     * ineligible: its reason may be gone, and no further change may come to clear it.
+     */
+    private boolean outdated;
 
     IsrChange(ClusterMembers members) {
         this.members = members;
@@ -62,6 +90,7 @@ final class IsrChange {
 
     /** Begins a new proposal. Must not be called while another one is pending. */
     void begin(PartitionEntry partition, Collection<Integer> isr, boolean recovered) {
+        check(pending == null, "a change of the ISR begins while another one is pending");
         outdated = false;
         pending = new PendingProposal(proposalOf(partition, isr, recovered));
     }
@@ -93,19 +122,28 @@ final class IsrChange {
      */
     void onAnswer(IsrProposal proposal, ProposalAnswer answer, PartitionEntry partition, long now) {
         if (pending == null || pending.partitionEpoch() != proposal.partitionEpoch()) {
-            return; // the metadata was faster
+            return; // the metadata has settled this proposal already
         }
-        if (answer instanceof ProposalAnswer.Unknown) {
-            pending.unknown(now);
-        } else if (answer instanceof ProposalAnswer.Refused refused) {
-            if (!outdated) {
-                // A refusal without a reason counts for all members, so that it does not loop.
-                ineligible.addAll(
-                        refused.ineligible().isEmpty() ? pending.members() : refused.ineligible());
-            }
-            if (pending.refused(proposalOf(partition, partition.isr(), false), now)) {
-                pending = null;
-            }
+        check(
+                pending.partitionEpoch() == partition.partitionEpoch(),
+                "the pending proposal is for partition epoch %d, but the present one is %d",
+                pending.partitionEpoch(),
+                partition.partitionEpoch());
+        switch (answer) {
+            case ProposalAnswer.Made _ -> {} // it stays pending until the metadata shows it
+            case ProposalAnswer.Unknown _ -> pending.unknown(now);
+            case ProposalAnswer.Refused refused -> onRefused(refused, partition, now);
+        }
+    }
+
+    private void onRefused(ProposalAnswer.Refused refused, PartitionEntry partition, long now) {
+        if (!outdated) {
+            // A refusal that names nobody counts for all members, or it would be repeated forever.
+            ineligible.addAll(
+                    refused.ineligible().isEmpty() ? pending.members() : refused.ineligible());
+        }
+        if (pending.refused(proposalOf(partition, partition.isr(), false), now)) {
+            pending = null;
         }
     }
 }

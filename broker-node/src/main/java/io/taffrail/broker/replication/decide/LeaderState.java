@@ -14,15 +14,33 @@ import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeSet;
-import java.util.stream.Stream;
 
 /**
- * State machine of a partition's leader in one leader epoch. It knows how far each replica has
- * come, and decides what is committed and which replicas should be in sync. The high watermark
- * never falls, and never exceeds what the leader itself has acknowledged.
+ * State machine of a partition's leader in one leader epoch. It knows what each replica has
+ * acknowledged, and decides what is committed and which replicas should be in the ISR.
+ *
+ * <p>The leader only proposes a change of the ISR. The controller decides, and the leader learns
+ * the result later, from the metadata. In between, it cannot know whom the controller would elect.
+ * So it waits for the <em>maximal ISR</em>: the members in the metadata, and those that it has
+ * proposed (I7, KIP-497). In this example broker 1 leads, and the min ISR is 2:
+ *
+ * <pre>
+ *                                acknowledged by    maximal  high
+ * event                          1    2    3        ISR      watermark
+ * the ISR is 1,2                 120  100   90      1,2      100
+ * 3 catches up, and is proposed  120  100  100      1,2,3    100
+ * 2 acknowledges                 120  120  100      1,2,3    100
+ * 3 acknowledges                 120  120  110      1,2,3    110
+ * 3 is late, 1,2 is proposed     120  120  110      1,2,3    110
+ * the metadata shows 1,2         120  120  110      1,2      120
+ * </pre>
+ *
+ * <p>If the third line committed up to 120, the controller could accept the proposal and then elect
+ * broker 3, which lacks offsets 100 to 119.
  *
  * <p>Used by one thread at a time. It has no access to the log or the network: callers report
- * events, together with the log end and the time, in nanoseconds of one clock.
+ * events, together with the log end and the time, in nanoseconds of one clock. Some methods are not
+ * final, so that simulations can plant bugs in them.
  */
 public class LeaderState {
     /**
@@ -33,16 +51,45 @@ public class LeaderState {
 
     private final int leaderId;
     private final int leaderEpoch;
+
+    /**
+     * The leader's log end when it was elected. An earlier leader may have committed any record
+     * below it, so no replica joins the ISR without all of them (I8).
+     */
     private final long epochStartOffset;
+
     private final long lagNanos;
     private final ClusterMembers members;
     private final FollowerTracker followers;
     private final IsrChange change;
+
+    /**
+     * Newest metadata of the partition. It always names this broker as the leader, in {@link
+     * #leaderEpoch}, and its partition epoch only rises. Its ISR is called the committed ISR.
+     */
     private PartitionEntry partition;
-    private long acknowledged; // by the leader itself
+
+    /**
+     * Exclusive end of what the leader itself has stored, by the topic's flush policy. It never
+     * falls. Followers may be ahead of it, because entries are sent before the leader's fsync ends.
+     */
+    private long acknowledged;
+
+    /**
+     * All records below this offset are committed. It never falls, and it is never above {@link
+     * #acknowledged}, because the leader is a member of the ISR (I3). It may begin below {@link
+     * #epochStartOffset}, because a follower learns it later than its leader did.
+     */
     private long highWatermark;
+
+    /** Whether {@link #updateLag} need not be called at present; see {@link #rest}. */
     private boolean resting;
-    private boolean contradicted; // by a replica, according to the metadata
+
+    /**
+     * Always equal to {@code partition.isContradicted()}. It is stored so that an acknowledgement
+     * need not search the replicas.
+     */
+    private boolean contradicted;
 
     /** Answer to an open request. */
     public enum Opened {
@@ -86,6 +133,9 @@ public class LeaderState {
      * Returns the high watermark that clients and followers may see. Empty until it reaches the
      * epoch's first offset, because until then records may be committed that this leader does not
      * know to be committed (KIP-207, P13).
+     *
+     * <p>For example, the previous leader had committed up to 100, but this one had heard only of
+     * 90. Reporting 90 would show clients an end that moves backwards.
      */
     public final OptionalLong reportedHighWatermark() {
         return highWatermark >= epochStartOffset
@@ -169,16 +219,16 @@ public class LeaderState {
         return partition.isr().size();
     }
 
+    /** Raises the high watermark as far as I3 allows. Returns whether it moved. */
     private boolean advance() {
         if (yields()) {
-            return false; // what is committed now would be lost
+            return false; // the next leader would truncate what this one commits now
         }
         long byAll = Long.MAX_VALUE;
         for (int member : maximalIsr()) {
-            byAll =
-                    Math.min(
-                            byAll,
-                            member == leaderId ? acknowledged : acknowledgedBy(member).orElse(0));
+            // A member that has not subscribed in this epoch holds the high watermark back.
+            long byMember = member == leaderId ? acknowledged : acknowledgedBy(member).orElse(0);
+            byAll = Math.min(byAll, byMember);
         }
         check(byAll != Long.MAX_VALUE, "the ISR is empty, and must contain at least the leader");
         long before = highWatermark;
@@ -272,13 +322,16 @@ public class LeaderState {
 
     /** Returns the followers that hold committed records which this leader lacks (I6). */
     public final List<Integer> contradictedBy() {
-        return contradicting().map(ReplicaEntry::brokerId).toList();
+        return partition.replicas().stream()
+                .filter(this::contradicts)
+                .map(ReplicaEntry::brokerId)
+                .toList();
     }
 
-    private Stream<ReplicaEntry> contradicting() {
-        return partition.replicas().stream()
-                .filter(replica -> replica.fault() == ReplicaFault.CONTRADICTS)
-                .filter(replica -> followers.divergedAt(replica.brokerId()).isPresent());
+    /** Returns whether a replica has reported a contradiction, and this leader knows its offset. */
+    private boolean contradicts(ReplicaEntry replica) {
+        return replica.fault() == ReplicaFault.CONTRADICTS
+                && followers.divergedAt(replica.brokerId()).isPresent();
     }
 
     /**
@@ -287,19 +340,31 @@ public class LeaderState {
      * follower must lead. That loses nothing as long as this leader committed nothing where the
      * logs differ. Otherwise each of the two has acknowledged records that the other lacks, and the
      * operator has to choose.
+     *
+     * <p>For example, the leader's disk was set back to a log that ends at 80, and a follower has
+     * committed records up to 100. The logs diverge at 80. With a high watermark of 80 or less, the
+     * leader yields. If it has committed new records up to 90 meanwhile, it does not.
      */
     public final boolean yields() {
-        return contradicted
-                && contradicting()
-                        .filter(members::serves)
-                        .map(replica -> followers.divergedAt(replica.brokerId()))
-                        .anyMatch(offset -> offset.getAsLong() >= highWatermark);
+        if (!contradicted) {
+            return false;
+        }
+        for (ReplicaEntry replica : partition.replicas()) {
+            if (contradicts(replica)
+                    && members.serves(replica)
+                    && followers.divergedAt(replica.brokerId()).getAsLong() >= highWatermark) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /**
      * Returns whether this log may lack committed entries of {@code epoch} that other replicas
-     * hold. As long as too few replicas have joined since a clean election, none of them has
-     * confirmed that this log is not an old copy.
+     * hold. A reader that is ahead of this log must then not be told that its records are gone
+     * (I6). Only followers can show that this log is an old copy, so the doubt lasts while the ISR
+     * is below the min ISR. It does not cover the epochs before an unclean election, whose entries
+     * may really be gone.
      */
     public final boolean mayLackEntriesOf(int epoch) {
         return epoch >= partition.uncleanEpoch() && (!hasEnoughReplicas() || yields());
@@ -353,8 +418,9 @@ public class LeaderState {
 
     /**
      * Begins a rest if time alone can change nothing: every replica is in sync and has every
-     * record. Returns whether it did. The next call of {@link #updateLag} ends the rest, and is
-     * needed only after an append or another event.
+     * record. Returns whether it did. During a rest the caller need not call {@link #updateLag}, so
+     * an idle partition costs no time. It must call it again after an append or another event,
+     * which ends the rest.
      */
     public final boolean rest(long logEndOffset) {
         resting =
@@ -397,22 +463,26 @@ public class LeaderState {
             change.begin(partition, partition.isr(), true); // no replica joins before that (P7)
             return;
         }
-        List<Integer> wanted = wanted(logStartOffset, now);
+        List<Integer> wanted = wantedIsr(logStartOffset, now);
         if (wanted.size() != inSync() || !partition.isr().containsAll(wanted)) {
             change.begin(partition, wanted, false);
         }
     }
 
     /**
-     * Returns the ISR that should be. Members with a full disk leave early, unless too few members
-     * would be left for acks=all (P10).
+     * Returns the ISR that the partition should have now. Members with a full disk leave early,
+     * unless too few members would be left for acks=all (P10).
      */
-    private List<Integer> wanted(long logStartOffset, long now) {
-        List<Integer> wanted = wanted(logStartOffset, now, Math.min(lagNanos, FULL_DISK_LAG_NANOS));
-        return wanted.size() >= required() ? wanted : wanted(logStartOffset, now, lagNanos);
+    private List<Integer> wantedIsr(long logStartOffset, long now) {
+        List<Integer> wanted =
+                membersInTime(logStartOffset, now, Math.min(lagNanos, FULL_DISK_LAG_NANOS));
+        return wanted.size() >= required() ? wanted : membersInTime(logStartOffset, now, lagNanos);
     }
 
-    private List<Integer> wanted(long logStartOffset, long now, long fullDiskLagNanos) {
+    /**
+     * Returns the members that are not late, and the other replicas that are not late and may join.
+     */
+    private List<Integer> membersInTime(long logStartOffset, long now, long fullDiskLagNanos) {
         List<Integer> wanted = new ArrayList<>(inSync());
         for (ReplicaEntry replica : partition.replicas()) {
             int id = replica.brokerId();
@@ -435,9 +505,9 @@ public class LeaderState {
      * leader it would otherwise bring deleted records back (P16).
      */
     protected boolean mayJoin(int brokerId, long logStartOffset) {
-        long reached = acknowledgedBy(brokerId).orElse(-1);
-        return reached >= highWatermark
-                && reached >= epochStartOffset
+        long byReplica = acknowledgedBy(brokerId).orElse(-1);
+        return byReplica >= highWatermark
+                && byReplica >= epochStartOffset
                 && followers.haveLogStart(List.of(brokerId), logStartOffset)
                 && followers.isCurrent(brokerId)
                 && (members.mayJoin(brokerId)

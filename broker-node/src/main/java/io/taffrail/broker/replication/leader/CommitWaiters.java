@@ -17,9 +17,18 @@ final class CommitWaiters {
     private record Waiter(
             long endOffset, long deadlineNanos, CompletableFuture<Optional<LogFailure>> done) {}
 
+    /**
+     * Lowest offset first. Each waiter needs an offset above {@link #reachedOffset}, and there are
+     * none once {@link #over} is set. The thread that removes a waiter completes it. This lock
+     * guards all three fields.
+     */
     private final PriorityQueue<Waiter> waiters =
             new PriorityQueue<>((a, b) -> Long.compare(a.endOffset, b.endOffset));
+
+    /** Highest offset that was reported. It never falls, even if reports overtake each other. */
     private long reachedOffset;
+
+    /** Why the leadership ended, or null while it lasts. The first reason stays. */
     private LogFailure over;
 
     CommitWaiters(long reachedOffset) {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.replication.leader;
 
+import static io.taffrail.model.Invariants.check;
+
 import io.taffrail.broker.replication.api.ReplicaEnvironment;
 import io.taffrail.broker.replication.decide.ClusterMembers;
 import io.taffrail.broker.replication.decide.FollowerAck;
@@ -21,9 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Thread-safe wrapper of the {@link LeaderState} of one leadership. Its lock is held for arithmetic
- * only, and listeners are called without it. After {@link #end} nothing changes, because the log
- * may belong to another leadership by then.
+ * Thread-safe wrapper of the {@link LeaderState} of one leadership. It passes events to the state,
+ * publishes the resulting high watermark, and sends the proposals for the ISR. Its lock is held for
+ * arithmetic only, and listeners are called without it.
  */
 final class LeaderProgress {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderProgress.class);
@@ -35,8 +37,24 @@ final class LeaderProgress {
     private final Runnable onEvent;
     private final Runnable resume = this::resume;
     private final LeaderState state; // guarded by this
-    private boolean over; // guarded by this
-    private boolean deferred; // guarded by this; the marks wait for the end of a hold (B2)
+
+    /**
+     * Whether the leadership has ended. From then on the high watermark stays as it is and nothing
+     * is proposed, because the log may belong to another leadership. Guarded by this.
+     */
+    private boolean over;
+
+    /**
+     * Whether the state has a high watermark that must not be published yet, because a backup holds
+     * the high watermarks while it notes them (B2). Guarded by this.
+     */
+    private boolean deferred;
+
+    /**
+     * The published high watermark, which readers get without the lock. It never falls. It equals
+     * the state's, except that it may be lower while {@link #deferred} is set. Written under the
+     * lock.
+     */
     private volatile Marks marks;
 
     /**
@@ -103,6 +121,10 @@ final class LeaderProgress {
         return new Membership(state.inSync(), state.required());
     }
 
+    /**
+     * Applies an event to the state under the lock, and publishes the high watermark unless a
+     * backup holds it. Returns whether listeners were told that it moved.
+     */
     private boolean change(Event event) {
         boolean moved;
         synchronized (this) {
@@ -110,13 +132,14 @@ final class LeaderProgress {
                 return false;
             }
             moved = event.happen();
-            deferred =
-                    deferred
-                            || (moved
-                                    && environment
-                                            .backups()
-                                            .hold()
-                                            .defers(log.partition().topicId(), resume));
+            check(
+                    marks.highWatermark() <= state.highWatermark(),
+                    "the high watermark fell from %d to %d",
+                    marks.highWatermark(),
+                    state.highWatermark());
+            if (moved && !deferred) {
+                deferred = environment.backups().hold().defers(log.partition().topicId(), resume);
+            }
             if (deferred) {
                 moved = false;
             } else {
@@ -133,6 +156,7 @@ final class LeaderProgress {
         return moved;
     }
 
+    /** Publishes the deferred high watermark. Called when the hold ends. */
     private void resume() {
         change(() -> {
             deferred = false;
@@ -141,7 +165,9 @@ final class LeaderProgress {
     }
 
     /**
-     * Returns the reported high watermark, after any change that has not seen the start of a hold.
+     * Returns the reported high watermark for a backup that has started a hold, or empty if it is
+     * unknown or the leadership is over. Unlike {@link #marks()}, it takes the lock: a change that
+     * began before the hold may still be about to publish a higher one.
      */
     synchronized OptionalLong held() {
         return over ? OptionalLong.empty() : marks.reported();

@@ -68,9 +68,22 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
     private final ContradictionWatch contradictions;
     private final ReplicaListeners readers = new ReplicaListeners();
     private final Consumer<LeaderReplica> onBusy;
+
+    /**
+     * Whether a call of {@link #tick} is due. The thread that sets it calls {@code onBusy}, so many
+     * events cause one tick. It starts as true, because the first tick comes without a request.
+     */
     private final AtomicBoolean busy = new AtomicBoolean(true);
-    private final AtomicInteger deletions = new AtomicInteger(); // in progress
+
+    /**
+     * Number of DeleteRecords requests in progress. They have deadlines, so they keep the ticks
+     * going.
+     */
+    private final AtomicInteger deletions = new AtomicInteger();
+
     private volatile int partitionCount;
+
+    /** Whether ISR or ELR have another member, which could lead if this log is damaged (P19). */
     private volatile boolean hasSuccessor;
 
     /** Begins a leader epoch. */
@@ -264,6 +277,9 @@ public final class LeaderReplica implements PartitionLeader, TieredLeader {
         return log.readRecent(fromOffset, committedBelow(endOffset), maxBytes, memory);
     }
 
+    /**
+     * Limits the end of a read to the high watermark. Every read of a consumer passes here (I4).
+     */
     private long committedBelow(long endOffset) {
         return Math.min(endOffset, progress.marks().highWatermark());
     }

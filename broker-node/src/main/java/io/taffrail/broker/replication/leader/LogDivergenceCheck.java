@@ -13,6 +13,19 @@ import java.util.OptionalInt;
 /**
  * Compares a follower's log with its leader's by their leader epochs (P12, KIP-279). It tells
  * whether the follower can continue at its log end, must truncate, or must begin again.
+ *
+ * <p>Comparing log ends would be wrong, because two leaders can write different records at the same
+ * offsets. But each epoch has one leader (I1), so two logs that have the same epoch at an offset
+ * agree up to there (I2). If epoch 1 ends at 50 in the leader's log, and epoch 3 follows:
+ *
+ * <pre>
+ * follower's last epoch  its log end  answer
+ * 1                      40           continue at 40
+ * 1                      60           diverged: epoch 1 ends at 50
+ * 2                      45           diverged: epoch 1 ends at 50
+ * </pre>
+ *
+ * <p>{@code FollowerState.truncationOffset} shows what the follower does with such an answer.
  */
 final class LogDivergenceCheck {
     private LogDivergenceCheck() {}
@@ -32,7 +45,7 @@ final class LogDivergenceCheck {
                     ? Optional.empty()
                     : Optional.of(new FollowerOpenOutcome.Restart(start));
         }
-        if (open.lastEpoch().isEmpty()) {
+        if (open.lastEpoch().isEmpty()) { // the follower has no entry that could differ
             return end <= log.logEndOffset()
                     ? Optional.empty()
                     : Optional.of(new FollowerOpenOutcome.Restart(log.restartPoint()));
@@ -42,12 +55,13 @@ final class LogDivergenceCheck {
         if (own.isEmpty()) {
             return Optional.of(withoutCommonEpoch(log));
         }
-        boolean agrees = own.get().leaderEpoch() == asked && end <= own.get().offset();
-        return agrees
-                ? Optional.empty()
-                : Optional.of(
-                        new FollowerOpenOutcome.Diverged(
-                                OptionalInt.of(own.get().leaderEpoch()), own.get().offset()));
+        OffsetAndEpoch epochEnd = own.get();
+        if (epochEnd.leaderEpoch() == asked && end <= epochEnd.offset()) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new FollowerOpenOutcome.Diverged(
+                        OptionalInt.of(epochEnd.leaderEpoch()), epochEnd.offset()));
     }
 
     /**

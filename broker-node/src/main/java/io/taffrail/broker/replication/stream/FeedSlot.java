@@ -262,7 +262,12 @@ final class FeedSlot implements SlotSender.Slot {
         }
     }
 
-    /** Returns whether the marks have changed in a way that cannot wait for the next tick (P27). */
+    /**
+     * Returns whether the marks have changed in a way that cannot wait for the next tick, which
+     * comes within 200 ms (P27). A follower that has had no reader in this epoch says so in its
+     * acknowledgements. It then gets a higher high watermark only with a tick or a run of over 8
+     * KiB. Its first reader ends that at once, and so does an ISR of only the minimum size.
+     */
     private boolean hasUrgentMarks() {
         LeaderOffsets marks = source.marks();
         if (marks.equals(sentMarks)) {

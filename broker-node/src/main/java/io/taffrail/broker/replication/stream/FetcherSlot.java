@@ -559,7 +559,8 @@ final class FetcherSlot {
             return Optional.empty();
         }
         acknowledged = now;
-        return now.map(acknowledged -> SubscriptionTranslator.toProto(number, acknowledged, servedBytes));
+        return now.map(
+                acknowledged -> SubscriptionTranslator.toProto(number, acknowledged, servedBytes));
     }
 
     // The end
