@@ -159,7 +159,9 @@ final class JournalReader {
 
     /**
      * Returns whether the next block has a wrong checksum, but cannot have had an acknowledged
-     * record: it only fills its round, or a later block of its round was never written.
+     * record: it only fills its round, or a later block of its round was never written. If the disk
+     * has torn a block with records and written all the rest of its round, nothing tells that from
+     * damage, so it counts as damage (P25).
      */
     private boolean isTornWithoutLoss(int missingBytes) throws IOException {
         if (JournalBlock.isIntact(chunk, load(next))) {

@@ -22,9 +22,18 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Decision on a leader's proposals for the ISR. Each one is a compare-and-set on the partition
- * epoch (KIP-497) and accepts members only with their current broker epoch (KIP-841, KIP-903). The
- * refusal of one proposal does not affect the others (P9).
+ * Decision on a leader's proposals for the ISR (P9). The refusal of one proposal does not affect
+ * the others.
+ *
+ * <p>The controller cannot see the logs, so it trusts the leader that a new member has caught up.
+ * It checks that this knowledge is not out of date:
+ *
+ * <ul>
+ *   <li>A proposal is a compare-and-set on the partition epoch (KIP-497). Every accepted one raises
+ *       that epoch, so of all proposals that are based on epoch 7, at most one is accepted.
+ *   <li>Each member must have its present broker epoch (KIP-841, KIP-903). Otherwise a broker could
+ *       catch up, restart with an empty disk, and be added by a proposal that was delayed.
+ * </ul>
  */
 final class AlterPartitionDecision {
     private final DecisionBuilder draft;
@@ -55,22 +64,20 @@ final class AlterPartitionDecision {
                     LogFailure.of(LogError.UNKNOWN_TOPIC, "there is no such partition"));
         }
         PartitionEntry partition = found.get();
-        Optional<LogFailure> refusal =
-                checkEpochs(partition, proposal).or(() -> checkMembers(partition, proposal));
+        Optional<LogFailure> refusal = checkEpochs(partition, proposal);
+        if (refusal.isEmpty()) {
+            refusal = checkMembers(partition, proposal);
+        }
         if (refusal.isPresent()) {
             return ProposalOutcome.refused(refusal.get());
         }
         List<Integer> ineligible = ineligible(partition, proposal);
         if (!ineligible.isEmpty()) {
-            return new ProposalOutcome(
-                    OptionalLong.empty(),
-                    ineligible,
-                    Optional.of(
-                            LogFailure.of(
-                                    LogError.FAILED_PRECONDITION,
-                                    "brokers "
-                                            + ineligible
-                                            + " may not be in the ISR at present")));
+            LogFailure failure =
+                    LogFailure.of(
+                            LogError.FAILED_PRECONDITION,
+                            "brokers " + ineligible + " may not be in the ISR at present");
+            return new ProposalOutcome(OptionalLong.empty(), ineligible, Optional.of(failure));
         }
         return apply(partition, proposal);
     }
@@ -119,6 +126,10 @@ final class AlterPartitionDecision {
         return leader.isPresent() ? refusal.with("leader_id", leader.getAsInt()) : refusal;
     }
 
+    /**
+     * Returns a refusal if the proposed ISR is malformed, or grows while the leader is recovering
+     * (P7).
+     */
     private Optional<LogFailure> checkMembers(PartitionEntry partition, Proposal proposal) {
         Set<Integer> members = members(proposal);
         boolean wellFormed =
@@ -161,23 +172,30 @@ final class AlterPartitionDecision {
      * holds what it acknowledged.
      */
     private boolean mayBeInSync(PartitionEntry partition, IsrMember member) {
-        Optional<BrokerEntry> broker =
-                draft.image()
-                        .broker(member.brokerId())
-                        .filter(BrokerEntry::active)
-                        .filter(found -> found.brokerEpoch() == member.brokerEpoch());
-        if (broker.isEmpty() || partition.isr().contains(member.brokerId())) {
-            return broker.isPresent();
+        Optional<BrokerEntry> found = draft.image().broker(member.brokerId());
+        if (found.isEmpty()) {
+            return false;
+        }
+        BrokerEntry broker = found.get();
+        if (!broker.active() || broker.brokerEpoch() != member.brokerEpoch()) {
+            return false;
+        }
+        if (partition.isr().contains(member.brokerId())) {
+            return true;
         }
         ReplicaEntry replica = partition.replicaOn(member.brokerId()).orElseThrow();
         boolean isNeeded =
                 draft.supports(FeatureLevel.FULL_JOINERS)
                         && partition.needsDespiteFullDisk(member.brokerId());
-        return (isNeeded || !broker.get().readOnly())
-                && broker.get().online(replica.directoryId())
+        return (isNeeded || !broker.readOnly())
+                && broker.online(replica.directoryId())
                 && replica.fault() == ReplicaFault.NONE;
     }
 
+    /**
+     * Applies a valid proposal, unless one of the members that it would remove takes over as
+     * leader.
+     */
     private ProposalOutcome apply(PartitionEntry partition, Proposal proposal) {
         TopicEntry topic = draft.image().topic(proposal.topicId()).orElseThrow().topic();
         List<Integer> isr =
@@ -198,7 +216,8 @@ final class AlterPartitionDecision {
                 partition,
                 change -> {
                     change.proposeIsr(sameMembers(partition, isr) ? partition.isr() : isr);
-                    change.incrementEpochAnyway(); // P9: lets a leader withdraw what it proposed before
+                    // A leader withdraws an earlier proposal by proposing the present ISR (P9).
+                    change.incrementEpochAnyway();
                     if (proposal.recovered()) {
                         change.recovered();
                     }
@@ -214,6 +233,10 @@ final class AlterPartitionDecision {
      * Returns the members that should lead instead, because the leader seems to be cut off from
      * them. They report that they cannot reach it, and without them the ISR would fall below the
      * min ISR (P9).
+     *
+     * <p>For example, leader 1 of the ISR 1,2,3 reaches the controller but not its followers, and
+     * proposes the ISR 1. With a min ISR of 2, that would stop all writes with acks=all, although 2
+     * and 3 could take them.
      */
     private List<Integer> successors(PartitionEntry partition, List<Integer> isr) {
         if (isr.size() >= partition.effectiveMinIsr()) {

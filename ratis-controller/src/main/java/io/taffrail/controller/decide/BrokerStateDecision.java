@@ -52,7 +52,7 @@ final class BrokerStateDecision {
         if (failed && partition.isr().contains(broker.brokerId())) {
             draft.change(topic, partition, change -> change.leaveIsr(broker.brokerId()));
         } else if (partition.isLedBy(broker.brokerId())) {
-            draft.change(topic, partition, change -> {});
+            draft.elect(topic, partition); // a slow or read-only leader gives way if it can (P10)
         }
     }
 }

@@ -105,6 +105,14 @@ final class DecisionBuilder {
         change(partition, rules(topic), edit);
     }
 
+    /**
+     * Runs the election of a partition whose own state has not changed, because a broker or a disk
+     * has. Adds nothing if the result is the same.
+     */
+    void elect(TopicEntry topic, PartitionEntry partition) {
+        change(topic, partition, _ -> {}); // every change ends with an election
+    }
+
     /** Changes a partition like {@link #change}, but with an election that may lose records. */
     void changeUncleanly(
             TopicEntry topic, PartitionEntry partition, Consumer<PartitionChangeBuilder> edit) {

@@ -110,7 +110,11 @@ public final class DrainDecision {
                 : Optional.empty();
     }
 
-    /** Returns the target with a successor instead of a broker, if there is one. */
+    /**
+     * Returns the target with a successor instead of a broker, if there is one. Replacing a replica
+     * that a move has added drops it, so the rule for cancellations applies: enough others must
+     * hold all committed records (P11).
+     */
     private static Optional<List<Integer>> replacing(
             int brokerId, PartitionEntry partition, ReplicaPlacer placer) {
         if (partition.adding().contains(brokerId)

@@ -17,18 +17,21 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Election of a partition's leader (P7). Elects the first of these that exists:
+ * Election of a partition's leader (P7). It is a pure function of the metadata, so all controllers
+ * elect the same replica. It takes the first of these that exists:
  *
  * <ol>
- *   <li>the present leader, if it is valid
- *   <li>the first ISR member in assignment order
- *   <li>if the ISR is empty, the first ELR member in assignment order
+ *   <li>a member of the ISR. While the ISR is not empty, no other replica is elected
+ *   <li>a member of the ELR
  *   <li>if the ELR has no member that is not suspect, the suspect with the most records, once all
  *       suspects are available (P17). If all have lost durable bytes, only if the topic's settings
  *       allow it
  *   <li>the last leader, if the topic's settings allow it
  *   <li>any available replica, if the topic's settings allow it
  * </ol>
+ *
+ * <p>The first two are clean: every member has all committed records (I5), so the election need not
+ * compare logs. The others may lose records, and their {@link Winner} says why.
  */
 final class LeaderElection {
     /**
@@ -44,6 +47,11 @@ final class LeaderElection {
         }
     }
 
+    /**
+     * Order of suspects' logs, best last. The epoch counts first: a log that ends at 90 in epoch 5
+     * beats one that ends at 120 in epoch 4. A clean election gave the leader of epoch 5 all
+     * committed records, so those that only the longer log has were never committed.
+     */
     private static final Comparator<SuspectLog> BY_EPOCH_THEN_END =
             Comparator.comparingInt((SuspectLog log) -> log.lastEpoch().orElse(-1))
                     .thenComparingLong(SuspectLog::logEndOffset);
@@ -65,25 +73,34 @@ final class LeaderElection {
     }
 
     /**
-     * Elects a leader for the partition, which has none.
+     * Elects a leader, or returns empty if the partition has to wait. The caller passes the
+     * partition without its leader, who competes like any other member.
      *
-     * @param favoured brokers that are preferred to equally fit ones, in this order: heirs, then
-     *     the previous leader
+     * @param favoured brokers that are preferred to equally fit ones, in this order: those that the
+     *     command wants to lead, then the present leader
      */
     Optional<Winner> elect(List<Integer> favoured) {
-        Optional<Winner> winner =
-                fittest(partition.isr(), favoured)
-                        .map(id -> new Winner(id, true, Optional.empty()));
-        if (winner.isPresent() || !partition.isr().isEmpty()) {
-            return winner;
+        if (!partition.isr().isEmpty()) {
+            return fittest(partition.isr(), favoured)
+                    .map(id -> new Winner(id, true, Optional.empty()));
         }
-        return fittest(partition.elr(), favoured)
-                .map(id -> new Winner(id, false, Optional.empty()))
-                .or(this::bestSuspect)
-                .or(this::lastLeader)
-                .or(() -> anyAvailable(favoured));
+        Optional<Integer> fromElr = fittest(partition.elr(), favoured);
+        if (fromElr.isPresent()) {
+            return Optional.of(new Winner(fromElr.get(), false, Optional.empty()));
+        }
+        Optional<Winner> suspect = bestSuspect();
+        if (suspect.isPresent()) {
+            return suspect;
+        }
+        Optional<Winner> last = lastLeader();
+        return last.isPresent() ? last : anyAvailable(favoured);
     }
 
+    /**
+     * Returns the best member that may lead. Fitness counts first, then {@code favoured}, then the
+     * order of the assignment. So a present leader stays unless it is less fit than another member,
+     * or the command favours an equally fit one.
+     */
     private Optional<Integer> fittest(Collection<Integer> members, List<Integer> favoured) {
         Comparator<ReplicaEntry> order =
                 Comparator.comparing(eligibility::fitness)
@@ -121,7 +138,8 @@ final class LeaderElection {
         if (suspects.isEmpty() || !suspects.stream().allMatch(eligibility::serves)) {
             return Optional.empty();
         }
-        // A member with only a torn tail has what it acknowledged, and the best one has no less.
+        // One suspect with only a torn tail is enough to go on without an operator: it has all that
+        // it acknowledged, and the best suspect has no less.
         boolean shortened = suspects.stream().map(this::logOf).allMatch(SuspectLog::shortened);
         if (shortened && !rules.lastLeaderRecovers() && !rules.uncleanElection()) {
             return Optional.empty();
@@ -147,21 +165,28 @@ final class LeaderElection {
         return ledger.suspect(partition, replica.brokerId()).orElseThrow();
     }
 
+    /**
+     * Elects the last known leader, if the topic allows that and the replica still has its log on
+     * the same disk (P2).
+     */
     private Optional<Winner> lastLeader() {
-        if (!rules.lastLeaderRecovers() || !partition.elr().isEmpty()) {
+        if (!rules.lastLeaderRecovers()
+                || !partition.elr().isEmpty()
+                || partition.lastKnown().isEmpty()) {
             return Optional.empty();
         }
-        return partition.lastKnown().stream()
-                .limit(1)
-                .flatMap(last ->
-                        partition
-                                .replicaOn(last.brokerId())
-                                .filter(now -> now.directoryId().equals(last.directoryId()))
-                                .stream())
-                .filter(replica -> replica.fault() != ReplicaFault.LOST)
-                .filter(eligibility::serves)
-                .map(LeaderElection::unclean)
-                .findFirst();
+        ReplicaEntry last = partition.lastKnown().getFirst();
+        Optional<ReplicaEntry> assigned = partition.replicaOn(last.brokerId());
+        if (assigned.isEmpty()) {
+            return Optional.empty();
+        }
+        ReplicaEntry replica = assigned.get();
+        boolean hasItsLog =
+                replica.directoryId().equals(last.directoryId())
+                        && replica.fault() != ReplicaFault.LOST;
+        return hasItsLog && eligibility.serves(replica)
+                ? Optional.of(unclean(replica))
+                : Optional.empty();
     }
 
     /**
@@ -173,14 +198,13 @@ final class LeaderElection {
         if (!rules.uncleanElection()) {
             return Optional.empty();
         }
+        Comparator<ReplicaEntry> order = // false comes before true
+                Comparator.comparing((ReplicaEntry replica) -> replica.fault() == ReplicaFault.LOST)
+                        .thenComparingInt(replica -> rank(replica, favoured))
+                        .thenComparing(replica -> partition.adding().contains(replica.brokerId()));
         return partition.replicas().stream()
                 .filter(eligibility::serves)
-                .min(
-                        Comparator.comparing((ReplicaEntry replica) ->
-                                        replica.fault() == ReplicaFault.LOST)
-                                .thenComparingInt(replica -> rank(replica, favoured))
-                                .thenComparing(
-                                        replica -> partition.adding().contains(replica.brokerId())))
+                .min(order)
                 .map(LeaderElection::unclean);
     }
 

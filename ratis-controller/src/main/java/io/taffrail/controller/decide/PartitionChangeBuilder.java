@@ -9,7 +9,6 @@ import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.util.ArrayList;
 import java.util.Collection;
-import java.util.Collections;
 import java.util.Comparator;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -20,27 +19,76 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 
 /**
- * Builds the change of one partition's replicas, ISR, ELR and leader. A member that leaves the ISR
- * joins the ELR if the ISR is then below the effective min ISR. The ELR is cleared once the ISR
- * reaches the min ISR again (KIP-966). This is safe because the high watermark does not advance in
- * between (I3). {@link #build} runs the election and increments the epochs.
+ * Builds the change of one partition's replicas, ISR, ELR and leader. A decision says what has
+ * happened, and {@link #build} derives the ELR, runs the election and increments the epochs. Used
+ * by one thread, for one change.
+ *
+ * <p>The ELR are the replicas outside the ISR that still have every committed record (KIP-966). A
+ * member that leaves the ISR joins the ELR if the ISR is then below the min ISR, because the high
+ * watermark stands still from then on (I3). The ELR is cleared when the ISR reaches the min ISR
+ * again. With three replicas and a min ISR of 2:
+ *
+ * <pre>
+ * event                    leader  ISR    ELR  high watermark
+ *                          1       1,2,3  -    100
+ * 3 is fenced              1       1,2    -    rises to 150, without 3
+ * 2 is fenced              1       1      2    stays at 150
+ * 1 is fenced              -       -      2,1  stays at 150
+ * 3 returns                -       -      2,1  3 may lack 100 to 149
+ * 2 returns with its log   2       2      1    stays at 150
+ * 3 catches up and joins   2       2,3    -    rises again, without 1
+ * </pre>
+ *
+ * <p>Every result has these properties. The tests check them ({@code DecisionsPropertyTest}), and
+ * this class does not, because a decision that throws would do so on every controller, and in every
+ * replay of the log.
+ *
+ * <ul>
+ *   <li>ISR and ELR have only assigned replicas and no common member. The leader is in the ISR.
+ *   <li>A replica enters the ELR only from the ISR. The ELR is empty unless the ISR is below the
+ *       min ISR.
+ *   <li>ISR and ELR have a replica that may lack records only if they have no other (I10).
+ *   <li>The last known members are stored exactly while ISR and ELR are both empty.
+ *   <li>Every change raises the partition epoch, and every change of leader raises the leader
+ *       epoch.
+ *   <li>Salvage epoch ≤ unclean epoch ≤ leader epoch, and none of them falls.
+ *   <li>The ISR of a recovering leader does not grow (P7).
+ *   <li>Only {@link #acceptLoss} removes the mark of a possible loss (I10).
+ * </ul>
  */
 final class PartitionChangeBuilder {
+    /** State before the change. The ELR is derived from it, so no method edits the ELR itself. */
     private final PartitionEntry from;
+
     private final TopicElectionSettings rules;
     private final int featureLevel;
     private final Set<Integer> isr;
+
+    /** Brokers that must not be in the new ELR, because they may lack committed records. */
     private final Set<Integer> barredFromElr = new TreeSet<>();
+
+    // During a move, the replicas are those of the target, followed by those that will be removed.
+    // The brokers in adding and removing are among them, and none is in both.
     private List<ReplicaEntry> replicas;
     private List<Integer> adding;
     private List<Integer> removing;
+
+    /** Brokers that the election prefers to the present leader. */
     private List<Integer> handTo = List.of();
+
+    /** Whether the leader was elected uncleanly, and has not confirmed its epoch yet (P7). */
     private boolean recovering;
+
     private boolean incrementsEpochAnyway;
     private boolean electedUncleanly;
     private boolean byOperator;
+
+    /** Whether an operator accepts a loss, which lets a damaged leader remove its damage (P19). */
     private boolean salvages;
+
     private Optional<PossibleLoss> loss;
+
+    /** Leader that an operator has chosen. If it is present, no election is held. */
     private Optional<Winner> chosen = Optional.empty();
 
     PartitionChangeBuilder(PartitionEntry from, TopicElectionSettings rules, int featureLevel) {
@@ -137,10 +185,12 @@ final class PartitionChangeBuilder {
     }
 
     /**
-     * Returns whether the target can do without the leaving replicas. With broker 3 dead, a move
-     * from 1,2,3 to 4,2,3 ends when 4 is in sync: two replicas were in sync before it, and two are
-     * after it. A move that lowers the number of replicas has no such guarantee, so it waits for
-     * all.
+     * Returns whether the target can do without the leaving replicas (P11). That is so when all of
+     * its replicas are in sync. A move that does not lower the number of replicas needs only its
+     * new replicas and the target's min ISR, so a dead replica that stays does not hold it up.
+     *
+     * <p>For example, with broker 3 dead, a move from 1,2,3 to 4,2,3 ends when 4 is in sync: two
+     * replicas were in sync before it, and two are after it.
      */
     private boolean isTargetReady() {
         List<Integer> target =
@@ -171,7 +221,10 @@ final class PartitionChangeBuilder {
         chosen = Optional.of(Winner.unclean(brokerId));
     }
 
-    /** Leaves an unclean election without a mark, because an operator asked for it. */
+    /**
+     * Notes that an operator has asked for this change, so an unclean election sets no mark of a
+     * possible loss (I10).
+     */
     void byOperator() {
         byOperator = true;
     }
@@ -248,19 +301,20 @@ final class PartitionChangeBuilder {
         removeFaultyMembers();
         completeMove();
         List<Integer> elr = elr(isr);
-        PartitionEntry leaderless = with(OptionalInt.empty(), isr, elr, lastKnown(elr), recovering);
-        Optional<Winner> winner =
-                chosen.or(() ->
-                        new LeaderElection(leaderless, rules, eligibility, ledger)
-                                .elect(favoured()));
+        Optional<Winner> winner = chosen;
+        if (winner.isEmpty()) {
+            winner =
+                    new LeaderElection(withoutLeader(elr), rules, eligibility, ledger)
+                            .elect(favoured());
+        }
         if (chosen.isPresent() || !leader(winner).equals(from.leader())) {
             forgetContradictions();
         }
-        PartitionEntry to =
-                winner.isPresent()
-                        ? withLeader(winner.get())
-                        : with(OptionalInt.empty(), isr, elr, lastKnown(elr), recovering);
-        return to.equals(from) && !incrementsEpochAnyway ? Optional.empty() : Optional.of(withNextEpochs(to));
+        PartitionEntry to = winner.isPresent() ? withLeader(winner.get()) : withoutLeader(elr);
+        if (to.equals(from) && !incrementsEpochAnyway) {
+            return Optional.empty();
+        }
+        return Optional.of(withNextEpochs(to));
     }
 
     private static OptionalInt leader(Optional<Winner> winner) {
@@ -298,8 +352,8 @@ final class PartitionChangeBuilder {
     }
 
     /**
-     * Returns the preferred candidates. The present leader is the last of them, so it stays if no
-     * heir may lead.
+     * Returns the preferred candidates. The present leader is the last of them, so it stays if none
+     * of the others may lead.
      */
     private List<Integer> favoured() {
         List<Integer> favoured = new ArrayList<>(handTo);
@@ -307,6 +361,15 @@ final class PartitionChangeBuilder {
         return favoured;
     }
 
+    private PartitionEntry withoutLeader(List<Integer> elr) {
+        return with(OptionalInt.empty(), isr, elr, lastKnown(elr), recovering);
+    }
+
+    /**
+     * Returns the partition under its elected leader. A winner from the ELR is the only member of
+     * the ISR, and the rest of the ELR stays while that is below the min ISR. An unclean winner
+     * also clears the ELR, because the other logs may differ from its own.
+     */
     private PartitionEntry withLeader(Winner winner) {
         OptionalInt leader = OptionalInt.of(winner.brokerId());
         if (winner.fromIsr()) {
@@ -365,18 +428,12 @@ final class PartitionChangeBuilder {
         }
         List<Integer> members = new ArrayList<>();
         from.leader().ifPresent(members::add);
-        addLastFirst(from.isr(), members);
-        addLastFirst(from.elr(), members);
+        members.addAll(from.isr().reversed());
+        members.addAll(from.elr().reversed());
         return members.stream()
                 .distinct()
                 .flatMap(id -> replicas.stream().filter(replica -> replica.brokerId() == id))
                 .toList();
-    }
-
-    private static void addLastFirst(List<Integer> ids, List<Integer> to) {
-        List<Integer> reversed = new ArrayList<>(ids);
-        Collections.reverse(reversed);
-        to.addAll(reversed);
     }
 
     private PartitionEntry with(
@@ -404,6 +461,11 @@ final class PartitionChangeBuilder {
                 from.salvageEpoch());
     }
 
+    /**
+     * Increments the epochs. The leader epoch rises when the leader changes, also to or from none.
+     * It also rises when a damaged leader stays after an accepted loss, because it removes its
+     * damage at the start of an epoch (P19).
+     */
     private PartitionEntry withNextEpochs(PartitionEntry to) {
         boolean leaderChanged = !to.leader().equals(from.leader());
         boolean salvaged =

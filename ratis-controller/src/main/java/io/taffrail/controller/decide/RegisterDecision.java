@@ -22,9 +22,27 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Decision on the registration of a broker process. A new incarnation has, in the same command, all
- * effects of fencing the previous one (P1). What its directories prove decides whether its replicas
- * still count as complete (P2, P3, P21).
+ * Decision on the registration of a broker process. The same command fences the previous process,
+ * and the new one starts fenced (P1). Its broker epoch is the command's index in the controllers'
+ * log, so broker epochs only rise. A process that repeats its registration gets the same epoch
+ * again.
+ *
+ * <p>The broker leaves all ISRs. A restart may have cost it records that it had acknowledged, so
+ * what its directory proves decides whether a replica may be in the ELR (P2, P3, P21):
+ *
+ * <pre>
+ * directory                                 replica
+ * stopped cleanly, or the kernel ran on     may be in the ELR
+ * has all that it acknowledged fsynced      may be in the ELR
+ * proves neither                            leaves the ELR, keeps its log
+ * is an old copy of the disk                leaves the ELR, counts as lost
+ * is missing, and may be replaced           is replaced by an empty replica
+ * is missing otherwise                      the registration is refused
+ * </pre>
+ *
+ * <p>A missing directory may be replaced if an operator has declared it lost, or if the broker
+ * comes with empty disks and {@code auto.replace.lost.disk}. A directory that had failed is an
+ * exception to the first line; see {@link #yieldsAfterFailure}.
  */
 final class RegisterDecision {
     private final DecisionBuilder draft;
@@ -54,7 +72,10 @@ final class RegisterDecision {
         if (isRegistered()) {
             return draft.accept(new CommandReply.Registered(before.get().brokerEpoch()));
         }
-        Optional<LogFailure> refusal = otherRefusal().or(this::missingDisk);
+        Optional<LogFailure> refusal = otherRefusal();
+        if (refusal.isEmpty()) {
+            refusal = missingDisk();
+        }
         if (refusal.isPresent()) {
             return draft.refuse(refusal.get());
         }
@@ -63,19 +84,21 @@ final class RegisterDecision {
             draft.ledger(draft.ledger().withSlow(claim.id(), false));
         }
         draft.forEachReplicaOn(command.brokerId(), this::fenceReplica);
-        before.ifPresent(known ->
-                known.directories()
-                        .forEach(directory ->
-                                draft.ledger(draft.ledger().withLost(directory.id(), false))));
+        // This comes last, because fenceReplica asks which directories were declared lost.
+        for (BrokerEntry.Directory directory : knownDirectories()) {
+            draft.ledger(draft.ledger().withLost(directory.id(), false));
+        }
         return draft.accept(new CommandReply.Registered(draft.at().index()));
     }
 
+    /** Returns whether this very process is registered already, and only repeats its request. */
     private boolean isRegistered() {
         return before.isPresent() && before.get().incarnationId().equals(command.incarnationId());
     }
 
     private Optional<LogFailure> otherRefusal() {
-        return late().or(() -> obstacle().map(RegisterDecision::impossible));
+        Optional<LogFailure> late = late();
+        return late.isPresent() ? late : obstacle().map(RegisterDecision::impossible);
     }
 
     private static LogFailure impossible(String why) {
@@ -95,13 +118,17 @@ final class RegisterDecision {
      * registered since.
      */
     private Optional<LogFailure> late() {
-        long present = before.map(BrokerEntry::brokerEpoch).orElse(0L);
-        long replaced = command.replaces().orElse(present);
-        return before.isEmpty() || replaced == present
-                ? Optional.empty()
-                : Optional.of(
-                        DecisionBuilder.staleEpoch(
-                                "epoch of broker " + command.brokerId(), replaced, present));
+        if (before.isEmpty() || command.replaces().isEmpty()) {
+            return Optional.empty();
+        }
+        long present = before.get().brokerEpoch();
+        long replaced = command.replaces().getAsLong();
+        if (replaced == present) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                DecisionBuilder.staleEpoch(
+                        "epoch of broker " + command.brokerId(), replaced, present));
     }
 
     private Optional<String> obstacle() {
@@ -130,19 +157,19 @@ final class RegisterDecision {
      * Epochs are indexes of that log, so this one comes from another log or from a lost part.
      */
     private Optional<String> storedEpochObstacle() {
-        return command.directories().stream()
-                .filter(claim -> claim.storedBrokerEpoch().orElse(0) > draft.at().index())
-                .map(claim ->
+        for (DirectoryClaim claim : command.directories()) {
+            long storedEpoch = claim.storedBrokerEpoch().orElse(0);
+            if (storedEpoch > draft.at().index()) {
+                return Optional.of(
                         String.format(
                                 "directory %s of broker %d was registered at entry %d, but"
                                         + " the controllers' log ends at %d: the"
                                         + " controllers have lost their state, or the"
                                         + " directory belongs to another cluster",
-                                claim.id(),
-                                command.brokerId(),
-                                claim.storedBrokerEpoch().getAsLong(),
-                                draft.at().index()))
-                .findFirst();
+                                claim.id(), command.brokerId(), storedEpoch, draft.at().index()));
+            }
+        }
+        return Optional.empty();
     }
 
     private Optional<String> foreignDirectory() {
@@ -177,20 +204,20 @@ final class RegisterDecision {
                 command.brokerId(),
                 (topic, partition, replica) -> {
                     if (claim(replica.directoryId()).isEmpty() && !isLost(replica)) {
-                        missing.add(
-                                String.format(
-                                        // The example comes last, because long messages are
-                                        // shortened.
-                                        "broker %1$d has started without its directory %2$s: stop the node and"
-                                                + " mount that disk. If it is lost for good, run 'taffrail cluster"
-                                                + " replace-disk %1$d'. It has replicas such as %3$s-%4$d",
-                                        command.brokerId(),
-                                        replica.directoryId(),
-                                        topic.name(),
-                                        partition.partition()));
+                        missing.add(describeMissing(topic, partition, replica));
                     }
                 });
         return missing.stream().findFirst();
+    }
+
+    private String describeMissing(
+            TopicEntry topic, PartitionEntry partition, ReplicaEntry replica) {
+        // The example comes last, because long messages are shortened.
+        return String.format(
+                "broker %1$d has started without its directory %2$s: stop the node and"
+                        + " mount that disk. If it is lost for good, run 'taffrail cluster"
+                        + " replace-disk %1$d'. It has replicas such as %3$s-%4$d",
+                command.brokerId(), replica.directoryId(), topic.name(), partition.partition());
     }
 
     private boolean replacesLostDisk() {
@@ -242,10 +269,14 @@ final class RegisterDecision {
     }
 
     private boolean wasOffline(DirectoryId directory) {
-        List<BrokerEntry.Directory> known = before.map(BrokerEntry::directories).orElse(List.of());
-        return known.contains(new BrokerEntry.Directory(directory, true));
+        return knownDirectories().contains(new BrokerEntry.Directory(directory, true));
     }
 
+    private List<BrokerEntry.Directory> knownDirectories() {
+        return before.map(BrokerEntry::directories).orElse(List.of());
+    }
+
+    /** Takes a replica out of the ISR, and decides whether it may be in the ELR. */
     private void fenceReplica(TopicEntry topic, PartitionEntry partition, ReplicaEntry replica) {
         Optional<DirectoryClaim> claimed = claim(replica.directoryId());
         if (claimed.isEmpty()) {
@@ -253,34 +284,43 @@ final class RegisterDecision {
             return;
         }
         DirectoryClaim claim = claimed.get();
+        TopicElectionSettings rules = draft.rules(topic);
         draft.change(
-                topic,
-                partition,
-                change -> {
-                    if (isLost(replica)) { // not lost after all: its log is as before
-                        change.fault(command.brokerId(), ReplicaFault.NONE);
-                    }
-                    if (isOldCopy(claim)) {
-                        change.leaveIsrAndElr(command.brokerId());
-                        change.fault(command.brokerId(), ReplicaFault.LOST);
-                    } else if (lostNothing(claim, draft.rules(topic), replica)
-                            && !yieldsAfterFailure(draft.rules(topic), partition, replica)) {
-                        change.leaveIsr(command.brokerId());
-                        if (failedUnflushed(draft.rules(topic), replica)
-                                && partition.elr().contains(command.brokerId())) {
-                            change.mayHaveLost(new PossibleLoss(PossibleLoss.Cause.FAILED_DISK));
-                        }
-                    } else {
-                        change.leaveIsrAndElr(command.brokerId());
-                    }
-                });
+                topic, partition, change -> leaveIsr(change, claim, rules, partition, replica));
+    }
+
+    private void leaveIsr(
+            PartitionChangeBuilder change,
+            DirectoryClaim claim,
+            TopicElectionSettings rules,
+            PartitionEntry partition,
+            ReplicaEntry replica) {
+        int brokerId = command.brokerId();
+        if (isLost(replica)) { // a disk that was declared lost is back, with its log
+            change.fault(brokerId, ReplicaFault.NONE);
+        }
+        if (isOldCopy(claim)) {
+            change.leaveIsrAndElr(brokerId);
+            change.fault(brokerId, ReplicaFault.LOST);
+            return;
+        }
+        if (!lostNothing(claim, rules, replica) || yieldsAfterFailure(rules, partition, replica)) {
+            change.leaveIsrAndElr(brokerId);
+            return;
+        }
+        change.leaveIsr(brokerId);
+        if (failedUnflushed(rules, replica) && partition.elr().contains(brokerId)) {
+            // It stays in the ELR, although its failed disk may have dropped records (I10).
+            change.mayHaveLost(new PossibleLoss(PossibleLoss.Cause.FAILED_DISK));
+        }
     }
 
     /**
      * Replaces a replica whose directory is gone by an empty one on another disk. A replica on
      * another disk counts as another replica (P2).
      */
-    private void replaceByEmptyReplica(TopicEntry topic, PartitionEntry partition, ReplicaEntry gone) {
+    private void replaceByEmptyReplica(
+            TopicEntry topic, PartitionEntry partition, ReplicaEntry gone) {
         ReplicaLocation location = placer().add(command.brokerId());
         ReplicaEntry empty =
                 new ReplicaEntry(
@@ -319,15 +359,19 @@ final class RegisterDecision {
         return served != null && claim.storedBrokerEpoch().orElse(-1) < served;
     }
 
+    /**
+     * Returns whether the restart cannot have cost the replica an acknowledged record. A clean stop
+     * has forced all logs, but its mark counts only with the broker's last epoch (P3). If only the
+     * process died, the kernel still has the pages that were not forced (P21).
+     */
     private boolean lostNothing(
             DirectoryClaim claim, TopicElectionSettings rules, ReplicaEntry replica) {
-        OptionalLong lastEpoch =
-                before.map(known -> OptionalLong.of(known.brokerEpoch()))
-                        .orElse(OptionalLong.empty());
         boolean stoppedCleanly =
-                lastEpoch.isPresent() && claim.cleanShutdownEpoch().equals(lastEpoch); // P3
+                before.isPresent()
+                        && claim.cleanShutdownEpoch()
+                                .equals(OptionalLong.of(before.get().brokerEpoch()));
         boolean acknowledgedIsOnDisk = rules.flushOnCommit() && replica.flushProven();
-        return stoppedCleanly || claim.sameBoot() || acknowledgedIsOnDisk; // P21
+        return stoppedCleanly || claim.sameBoot() || acknowledgedIsOnDisk;
     }
 
     /**

@@ -21,6 +21,9 @@ import java.util.TreeMap;
 /**
  * Adds replicas to topics that have fewer than they want, because there were too few brokers when
  * they were created or restored (P11). It also records the wanted number for a new topic.
+ *
+ * <p>It skips partitions that move, have no leader, or wait for the records of a restore. The
+ * topic's replication factor rises once all partitions have their new target.
  */
 final class ReplicaGrowthDecision {
     private static final String MIN_ISR = TopicSetting.MIN_INSYNC_REPLICAS.key();

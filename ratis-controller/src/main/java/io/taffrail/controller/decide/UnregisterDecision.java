@@ -11,7 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Decision to remove the registration of a broker that is dead and holds no replicas (P11). */
+/**
+ * Decision to remove the registration of a broker that is dead and holds no replicas (P11). Dead
+ * means fenced, so its process may only be out of contact. Such a process ends when it reaches the
+ * controllers again.
+ */
 final class UnregisterDecision {
     private UnregisterDecision() {}
 
