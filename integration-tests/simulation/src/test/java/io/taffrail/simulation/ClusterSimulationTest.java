@@ -42,7 +42,7 @@ final class ClusterSimulationTest {
     @Test
     void checksWithTheLastDecisionOfAKilledController() {
         long seed = Long.getLong("simulation.seed", 1L + BuildSlice.of(SLICED_SEEDS));
-        SimCluster cluster = new SimCluster(seed, ONE_CONTROLLER);
+        SimCluster cluster = SimClusterFactory.create(seed, ONE_CONTROLLER);
         requireNoneWrong(
                 wrong(
                         SimRun.of(

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.Test;
 final class DeposedLeaderScenarioTest {
     private static final OffsetQuery LATEST = query().setAnchor(Anchor.ANCHOR_LATEST).build();
 
-    private final SimCluster cluster = new SimCluster(1, SimOptions.ALONE.withBrokers(5));
+    private final SimCluster cluster = SimClusterFactory.create(1, SimOptions.ALONE.withBrokers(5));
 
     @AfterEach
     void nothingHasFailed() {

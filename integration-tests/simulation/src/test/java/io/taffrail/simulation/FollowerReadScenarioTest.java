@@ -37,7 +37,7 @@ final class FollowerReadScenarioTest {
     private static final int NEIGHBOUR = 3; // in the follower's rack, without a replica
     private static final int RECORDS = 30;
 
-    private final SimCluster cluster = new SimCluster(1, SimOptions.ALONE.withBrokers(4));
+    private final SimCluster cluster = SimClusterFactory.create(1, SimOptions.ALONE.withBrokers(4));
     private final List<String> anomalies = new ArrayList<>();
     private long end;
 

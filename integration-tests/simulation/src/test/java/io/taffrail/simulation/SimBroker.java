@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
+import io.grpc.ServerServiceDefinition;
 import io.micrometer.core.instrument.simple.SimpleMeterRegistry;
 import io.taffrail.broker.backups.take.BackupPlan;
 import io.taffrail.broker.coordinator.decide.CoordinatorRules;
@@ -22,10 +23,8 @@ import io.taffrail.logstore.PartitionLog;
 import io.taffrail.logstore.files.FileSystem;
 import io.taffrail.model.Futures;
 import io.taffrail.model.cluster.PartitionEntry;
-import io.taffrail.simulation.groups.SimGroup;
 import io.taffrail.simulation.planted.PlantedBug;
 import io.taffrail.simulation.planted.WrongRules;
-import io.taffrail.simulation.tiers.SimTiers;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.SimulatedDisk;
 import io.taffrail.testsupport.SimulatedExecutor;
@@ -65,14 +64,14 @@ public final class SimBroker extends SimNode {
     private SimulatedDisk disk;
     private final PlantedBug bug;
     private final SimInvariants invariants;
-    private final Optional<SimGroup> group;
-    private final Optional<SimTiers> tiers;
     private final SimMachine machine;
     private final Map<String, String> ownSettings = new TreeMap<>();
     private UnaryOperator<FileSystem> diskView;
     private Supplier<ReplicaStateFactory> rules;
     private Optional<Broker> broker = Optional.empty();
-    private CoordinatorRules coordinatorRules = CoordinatorRules.PROTOCOL;
+    private Supplier<CoordinatorRules> coordinatorRules = () -> CoordinatorRules.PROTOCOL;
+    private Supplier<TieredPartitionDecisions> tierPlan = TieredPartitionDecisions::new;
+    private UnaryOperator<List<ServerServiceDefinition>> serviceView = services -> services;
     private BackupPlan backupPlan = new BackupPlan();
     private Function<StoreSettings, ObjectStore> stores;
     private long uploadsHangUntilNanos;
@@ -85,23 +84,15 @@ public final class SimBroker extends SimNode {
             int id,
             String controllers,
             PlantedBug bug,
-            SimInvariants invariants,
-            Optional<SimGroup> group,
-            Optional<SimTiers> tiers) {
+            SimInvariants invariants) {
         super(world, id);
         this.bug = bug;
-        this.group = group;
-        this.tiers = tiers;
         this.invariants = invariants;
         this.disk = newDisk();
         this.machine = new SimMachine(world, bug);
         this.diskView = bug::onDisk;
         this.rules = bug::rules;
-        this.stores =
-                settings ->
-                        tiers.map(present -> present.storeOf(this))
-                                .orElseGet(() -> settings.open(disk));
-        tiers.ifPresent(any -> configure(SimTiers.BROKER_SETTINGS));
+        this.stores = settings -> settings.open(disk);
         configure(usualSettings(controllers));
     }
 
@@ -157,7 +148,19 @@ public final class SimBroker extends SimNode {
         backupPlan = plan;
     }
 
-    public void coordinateWith(CoordinatorRules other) {
+    /** Lets each of its later processes get its store and its decisions about tiers from these. */
+    public void tierTo(Supplier<ObjectStore> store, Supplier<TieredPartitionDecisions> plan) {
+        stores = settings -> store.get();
+        tierPlan = plan;
+    }
+
+    /** Puts a wrapper between the services of its later processes and the network. */
+    public void serveThrough(UnaryOperator<List<ServerServiceDefinition>> view) {
+        serviceView = view;
+    }
+
+    /** Lets each of its later processes get the rules of its coordinators from {@code other}. */
+    public void coordinateWith(Supplier<CoordinatorRules> other) {
         coordinatorRules = other;
     }
 
@@ -213,10 +216,10 @@ public final class SimBroker extends SimNode {
                         world().network().channelsOf(host(), started),
                         ServingPath.COPIED,
                         invariants.observed(rules.get(), this),
-                        tiers.map(SimTiers::plan).orElseGet(TieredPartitionDecisions::new),
+                        tierPlan.get(),
                         backupPlan,
                         bug.images(),
-                        group.map(present -> present.rules(this)).orElse(coordinatorRules),
+                        coordinatorRules.get(),
                         stores);
         Broker made =
                 new Broker(
@@ -230,8 +233,7 @@ public final class SimBroker extends SimNode {
         broker = Optional.of(made);
         host().listen(
                         started,
-                        group.map(present -> present.streams().watch(this, made.services()))
-                                .orElseGet(made::services));
+                        serviceView.apply(made.services()));
         made.join(isReady -> ready = isReady);
     }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
+import java.util.function.Function;
 import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.CreateTopicResponse;
@@ -12,37 +13,29 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
-import io.taffrail.simulation.faults.SimFault;
-import io.taffrail.simulation.faults.SimNemesis;
-import io.taffrail.simulation.groups.SimGroup;
-import io.taffrail.simulation.groups.SimMember;
 import io.taffrail.simulation.planted.NamelessEntries;
 import io.taffrail.simulation.planted.PlantedBug;
-import io.taffrail.simulation.queues.SimQueue;
 import io.taffrail.simulation.raft.Decisions;
 import io.taffrail.simulation.raft.SimRaft;
-import io.taffrail.simulation.tiers.SimTiers;
 import io.taffrail.simulation.tiers.TierOptions;
-import io.taffrail.simulation.transactions.SimTransactions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
-/** Whole cluster with its clients, on virtual time. The seed decides everything. */
+/**
+ * Whole cluster with its clients and {@link SimWorkload}s, on virtual time. The seed decides
+ * everything. Tests get one from {@code SimClusterFactory}.
+ */
 public final class SimCluster {
     public static final String TOPIC = "orders";
+    public static final Duration SETTLE_AT_MOST = Duration.ofMinutes(2);
 
     private static final int FIRST_CONTROLLER = 100;
     private static final Duration START_AT_MOST = Duration.ofMinutes(1);
-    private static final Duration SETTLE_AT_MOST = Duration.ofMinutes(2);
-    private static final Duration GROUP_SETTLES = Duration.ofSeconds(15);
-    private static final Duration GROUP_IDLES =
-            Duration.ofSeconds(3); // above the time between heartbeats
     private static final Duration LONGEST_UNDO = Duration.ofSeconds(7);
     private static final Duration LOOK_EVERY = Duration.ofMillis(20);
     private static final Duration STEP = Duration.ofMillis(2);
@@ -59,10 +52,7 @@ public final class SimCluster {
     private final SimTopicCycle topicCycle;
     private final BrokerFarewell farewell;
     private final SimTable table;
-    private final Optional<SimGroup> group;
-    private final Optional<SimTransactions> transactions;
-    private final Optional<SimTiers> tiers;
-    private final Optional<SimQueue> queue;
+    private final List<SimWorkload> workloads;
     private final SimRaft raft;
     private final SimCopies copies = new SimCopies(this);
     private final List<Runnable> stepChecks = new ArrayList<>();
@@ -71,18 +61,12 @@ public final class SimCluster {
     private TopicId topicId;
     private MetadataImage newest = MetadataImage.EMPTY;
 
-    public SimCluster(long seed, SimOptions options) {
-        this(seed, options, PlantedBug.NONE);
-    }
-
-    /** Creates a cluster with a planted bug. */
-    public SimCluster(long seed, SimOptions options, PlantedBug bug) {
+    SimCluster(long seed, SimOptions options, PlantedBug bug, Function<SimCluster, List<SimWorkload>> workloadsOf) {
         this.seed = seed;
         this.options = options;
         this.bug = bug;
         this.world = new SimWorld(seed);
         this.invariants = new SimInvariants(world);
-        this.group = options.group().map(groupBug -> new SimGroup(this, groupBug));
         if (bug == PlantedBug.PRODUCERS_UNKNOWN_TO_FOLLOWERS) {
             world.network()
                     .rewrite(
@@ -95,8 +79,8 @@ public final class SimCluster {
                             LogServiceGrpc.getFetchMethod().getFullMethodName(),
                             PlantedBug::withoutLeadersEnd);
         }
-        this.tiers = options.tier().map(tiered -> new SimTiers(this, tiered));
-        decisions = tiers.map(SimTiers::decisions).orElseGet(bug::decisions);
+        workloads = workloadsOf.apply(this);
+        decisions = bug.decisions();
         raft =
                 new SimRaft(
                         world.scheduler(),
@@ -104,14 +88,13 @@ public final class SimCluster {
                         world.newId().toString(),
                         invariants.observed((state, command, at, timeMs) ->
                                 decisions.decide(state, command, at, timeMs)));
-        tiers.ifPresent(present -> raft.withhold(present.lateCommits()::keeps));
         for (int i = 0; i < options.controllers(); i++) {
             controllers.add(new SimController(world, raft, FIRST_CONTROLLER + i, bug));
         }
         String addresses =
                 controllers.stream().map(SimCluster::listed).collect(Collectors.joining(","));
         for (int i = 0; i < options.brokers(); i++) {
-            brokers.add(new SimBroker(world, i, addresses, bug, invariants, group, tiers));
+            brokers.add(new SimBroker(world, i, addresses, bug, invariants));
         }
         List<HostPort> doors = brokers.stream().map(each -> each.host().address()).toList();
         RecordForm form = options.queue().isPresent() ? RecordForm.KEYED : RecordForm.PLAIN;
@@ -123,9 +106,7 @@ public final class SimCluster {
         topicCycle = new SimTopicCycle(this, admin, clients.door());
         farewell = new BrokerFarewell(this, admin);
         table = new SimTable(this);
-        transactions =
-                options.writers() ? Optional.of(new SimTransactions(this)) : Optional.empty();
-        queue = options.queue().map(work -> new SimQueue(this, work));
+        workloads.forEach(SimWorkload::attach);
     }
 
     static String listed(SimController controller) {
@@ -141,23 +122,20 @@ public final class SimCluster {
         if (!options.isLossy()) {
             table.create();
         }
-        transactions.ifPresent(SimTransactions::create);
+        workloads.forEach(SimWorkload::createTopics);
         require(
                 "the topics are made",
                 () ->
                         topicMade
                                 && (table.isMade() || options.isLossy())
-                                && transactions.map(SimTransactions::isMade).orElse(true));
+                                && workloads.stream().allMatch(SimWorkload::hasTopics));
         topicId = image().topic(TOPIC).orElseThrow().topic().topicId();
         clients.work(TOPIC, options.partitions());
         if (!options.isLossy()) {
             clients.follow(TOPIC);
             table.work();
         }
-        group.ifPresent(SimGroup::start);
-        transactions.ifPresent(SimTransactions::work);
-        tiers.ifPresent(SimTiers::start);
-        queue.ifPresent(SimQueue::start);
+        workloads.forEach(SimWorkload::start);
     }
 
     /** Replaces the decisions of the controllers, before the start. */
@@ -218,25 +196,9 @@ public final class SimCluster {
                 invariants.check(image, brokers);
             }
             invariants.checkEachLog(image, brokers);
-            tiers.ifPresent(SimTiers::checkStep);
-            group.ifPresent(SimGroup::checkStep);
+            workloads.forEach(SimWorkload::checkStep);
             stepChecks.forEach(Runnable::run);
         }
-    }
-
-    /** Runs clients and {@code faults} together, for {@code time} or until {@code enough} holds. */
-    public SimNemesis disturb(Set<SimFault> faults, Duration time, BooleanSupplier enough) {
-        SimNemesis nemesis = new SimNemesis(this, faults);
-        if (SimFault.allowingProgress().containsAll(faults)) {
-            group.ifPresent(present -> present.invariants().requireProgress());
-        }
-        if (faults.equals(Set.of(SimFault.COORDINATOR_KILLED))) {
-            queue.ifPresent(present -> present.invariants().requireLastingLeases());
-        }
-        nemesis.start();
-        runUntil(enough, time);
-        nemesis.stop();
-        return nemesis;
     }
 
     /**
@@ -255,11 +217,10 @@ public final class SimCluster {
         brokers.forEach(SimBroker::makeRoom);
         nodes().forEach(SimNode::start);
         world.scheduler().after(LONGEST_UNDO, () -> nodes().forEach(SimNode::start));
-        group.ifPresent(SimGroup::heal);
-        tiers.ifPresent(SimTiers::heal);
+        workloads.forEach(SimWorkload::heal);
         clients.stopProducing();
         table.stop();
-        transactions.ifPresent(SimTransactions::stop);
+        workloads.forEach(SimWorkload::stop);
         settle(
                 "all that was sent is answered",
                 () -> clients.allAnswered() && table.isIdle(),
@@ -271,18 +232,8 @@ public final class SimCluster {
                 () -> copies.stillFlipped().isEmpty(),
                 enough);
         settle("every partition is whole again", this::isWhole, enough);
-        group.ifPresent(this::settle);
-        queue.ifPresent(present -> present.settle(enough));
-        transactions.ifPresent(
-                present -> present.settle((what, condition) -> settle(what, condition, enough)));
-        invariants.checkLogs(
-                image(),
-                entry ->
-                        !table.holds(entry)
-                                && transactions
-                                        .filter(present -> present.compacts(entry))
-                                        .isEmpty(),
-                brokers);
+        workloads.forEach(workload -> workload.settle(enough));
+        invariants.checkLogs(image(), entry -> !isCompacted(entry), brokers);
         if (options.isLossy()) {
             return;
         }
@@ -291,18 +242,8 @@ public final class SimCluster {
         settle("all that was acknowledged can be read", clients::allRead, enough);
     }
 
-    /** Checks invariant 6 of docs/internals/groups.md. */
-    private void settle(SimGroup settling) {
-        runUntil(() -> settling.members().stream().allMatch(SimMember::isWorking), SETTLE_AT_MOST);
-        if (!runUntil(() -> settling.isSettled() && writesNothing(settling), GROUP_SETTLES)) {
-            world.failed(
-                    "stuck", new IllegalStateException("the group does not settle: " + settling));
-        }
-    }
-
-    private boolean writesNothing(SimGroup idle) {
-        int batches = idle.invariants().log().size();
-        return !runUntil(() -> idle.invariants().log().size() > batches, GROUP_IDLES);
+    private boolean isCompacted(PartitionEntry entry) {
+        return table.holds(entry) || workloads.stream().anyMatch(each -> each.compacts(entry));
     }
 
     public void settle(String what, BooleanSupplier condition, BooleanSupplier enough) {
@@ -383,18 +324,13 @@ public final class SimCluster {
         return invariants;
     }
 
-    public Optional<SimGroup> group() {
-        return group;
+    /** Returns its workload of this class, if it has one. */
+    public <W extends SimWorkload> Optional<W> workload(Class<W> type) {
+        return workloads.stream().filter(type::isInstance).map(type::cast).findFirst();
     }
 
-    /** Returns the tiers of a cluster that has tiered topics. */
-    public SimTiers tiers() {
-        return tiers.orElseThrow();
-    }
-
-    /** Returns the queue of a cluster that has one. */
-    public SimQueue queue() {
-        return queue.orElseThrow();
+    public SimRaft raft() {
+        return raft;
     }
 
     public String clusterId() {

@@ -10,7 +10,6 @@ import io.taffrail.testsupport.SimulatedProcess;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 
 /**
  * Machines of a cluster that changes its size: one controller, any number of brokers, and a machine
@@ -71,9 +70,7 @@ public final class SimFleet {
                         brokers.size(),
                         SimCluster.listed(controller),
                         bug,
-                        invariants,
-                        Optional.empty(),
-                        Optional.empty());
+                        invariants);
         broker.clock().leap(leapt);
         brokers.add(broker);
         return broker;

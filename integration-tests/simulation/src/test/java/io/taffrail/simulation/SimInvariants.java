@@ -13,7 +13,6 @@ import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.tier.PendingRestoreRange;
-import io.taffrail.simulation.groups.SimGroup;
 import io.taffrail.simulation.raft.Decisions;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
@@ -213,7 +212,7 @@ public final class SimInvariants {
             listed = image;
             inUse.clear();
             image.forEachPartition(entry -> {
-                if (entry.partition() == SimGroup.PARTITION
+                if (entry.partition() == SimOptions.GROUP_PARTITION
                         || !image.topic(entry.topicId()).orElseThrow().topic().internal()) {
                     inUse.add(watched(entry));
                 }

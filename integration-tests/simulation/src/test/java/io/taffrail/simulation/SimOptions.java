@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
+import io.taffrail.broker.coordinator.StoredGroups;
 import io.taffrail.broker.coordinator.decide.GroupBug;
 import io.taffrail.simulation.queues.QueueOptions;
 import io.taffrail.simulation.tiers.TierOptions;
@@ -27,6 +28,12 @@ public record SimOptions(
         boolean writers,
         Optional<TierOptions> tier,
         Optional<QueueOptions> queue) {
+    /** Id of the group that members, writers and the queue use. */
+    public static final String GROUP = "billing";
+
+    /** The partition of {@code __groups} that holds {@link #GROUP}. */
+    public static final int GROUP_PARTITION = StoredGroups.partitionOf(GROUP);
+
     /** Creates the options of a cluster without a consumer group and writers. */
     public SimOptions(
             int controllers,

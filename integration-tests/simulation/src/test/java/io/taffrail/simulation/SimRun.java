@@ -33,7 +33,7 @@ public record SimRun(
 
     public static SimRun of(
             long seed, SimOptions options, PlantedBug bug, Set<SimFault> faults, Duration time) {
-        return of(new SimCluster(seed, options, bug), Disturbance.random(faults, time));
+        return of(SimClusterFactory.create(seed, options, bug), Disturbance.random(faults, time));
     }
 
     public static SimRun of(SimCluster cluster, Disturbance disturbance) {

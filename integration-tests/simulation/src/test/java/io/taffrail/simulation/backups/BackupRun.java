@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.backups;
 
+import io.taffrail.simulation.SimClusterFactory;
+import io.taffrail.simulation.faults.SimNemesis;
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.taffrail.api.BackupTranslator;
@@ -91,7 +93,7 @@ public final class BackupRun {
     private boolean deposes; // in the next attempt
 
     BackupRun(long seed, Scenario scenario, BackupBug bug) {
-        this.cluster = new SimCluster(seed, SimOptions.USUAL.withWriters());
+        this.cluster = SimClusterFactory.create(seed, SimOptions.USUAL.withWriters());
         this.scenario = scenario;
         this.bug = bug;
         this.store = new SimulatedStore(new Random(seed));
@@ -290,7 +292,7 @@ public final class BackupRun {
                     case DEPOSALS -> EnumSet.of(SimFault.RECORDS_DELETED);
                     case LOSSES -> EnumSet.of(SimFault.JITTER);
                 };
-        Map<SimFault, Integer> done = cluster.disturb(faults, FAULTS, this::hasFailed).done();
+        Map<SimFault, Integer> done = SimNemesis.disturb(cluster, faults, FAULTS, this::hasFailed);
         harms = false;
         cluster.world().network().mendAll();
         long points = invariants.indexes().size();

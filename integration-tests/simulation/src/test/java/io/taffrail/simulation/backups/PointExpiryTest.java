@@ -3,6 +3,8 @@ package io.taffrail.simulation.backups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.simulation.SimClusterFactory;
+import io.taffrail.simulation.tiers.SimTiers;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.Timestamp;
 import io.taffrail.api.internal.v1.BackupPiece;
@@ -54,9 +56,9 @@ final class PointExpiryTest {
 
     private void start(int brokers, String... settings) {
         cluster =
-                new SimCluster(
+                SimClusterFactory.create(
                         1, SimOptions.ALONE.withBrokers(brokers).withTier(TierOptions.PLAIN));
-        bucket = cluster.tiers().bucket();
+        bucket = SimTiers.of(cluster).bucket();
         model = new PointExpiryModel(cluster, RETENTION);
         cluster.checkAfterEachStep(() -> wrong.addAll(followsModel ? model.look() : List.of()));
         boot(cluster, settings);
@@ -374,7 +376,7 @@ final class PointExpiryTest {
         start(1);
         createAndFill(TOPIC, Map.of());
         var _ = takePoint();
-        SimCluster next = new SimCluster(2, SimOptions.ALONE);
+        SimCluster next = SimClusterFactory.create(2, SimOptions.ALONE);
         boot(next, "backup.retention.ms=5s");
         RestoreClusterRequest request =
                 RestoreClusterRequest.newBuilder().setTakeOver(true).build();
@@ -388,7 +390,7 @@ final class PointExpiryTest {
         start(1);
         createAndFill(TOPIC, Map.of());
         var _ = takePoint();
-        SimCluster next = new SimCluster(2, SimOptions.ALONE);
+        SimCluster next = SimClusterFactory.create(2, SimOptions.ALONE);
         boot(next);
         RestoreClusterRequest request =
                 RestoreClusterRequest.newBuilder().setTakeOver(true).build();

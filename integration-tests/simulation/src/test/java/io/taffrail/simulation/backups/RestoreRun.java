@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.backups;
 
+import io.taffrail.simulation.SimClusterFactory;
 import com.google.common.collect.Sets;
 import io.taffrail.api.BackupTranslator;
 import io.taffrail.api.internal.v1.BackupIndex;
@@ -59,7 +60,7 @@ final class RestoreRun {
 
     RestoreRun(BackupRun former) {
         this.former = former;
-        this.cluster = new SimCluster(~former.cluster().seed(), SimOptions.USUAL);
+        this.cluster = SimClusterFactory.create(~former.cluster().seed(), SimOptions.USUAL);
         this.chance = new SimChance(cluster.world());
         this.bucket = former.bucket();
         this.takesOver = former.cluster().seed() % 2 == 1;

@@ -3,6 +3,8 @@ package io.taffrail.simulation.backups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.simulation.SimClusterFactory;
+import io.taffrail.simulation.tiers.SimTiers;
 import io.taffrail.api.v1.AlterTopicConfigRequest;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.DeleteTopicRequest;
@@ -42,9 +44,9 @@ import org.junit.jupiter.api.Test;
 final class TierBackupTest {
     private static final String TOPIC = SimCluster.TOPIC;
     private final SimCluster cluster =
-            new SimCluster(1, SimOptions.ALONE.withTier(TierOptions.PLAIN));
+            SimClusterFactory.create(1, SimOptions.ALONE.withTier(TierOptions.PLAIN));
     private final SimBroker broker = cluster.brokers().get(0);
-    private final SimBucket bucket = cluster.tiers().bucket();
+    private final SimBucket bucket = SimTiers.of(cluster).bucket();
     private SimulatedStore backup;
     private List<String> data;
 

@@ -4,6 +4,7 @@ package io.taffrail.simulation.backups;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.taffrail.simulation.SimClusterFactory;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
@@ -76,7 +77,7 @@ final class UndeleteTest {
     private int sent;
 
     private void start(long seed, Map<String, String> configs) {
-        cluster = new SimCluster(seed, SimOptions.USUAL);
+        cluster = SimClusterFactory.create(seed, SimOptions.USUAL);
         store = new SimulatedStore(new Random(seed));
         bucket =
                 new SimBucket(

@@ -22,7 +22,7 @@ public interface Disturbance {
     record RandomFaults(Set<SimFault> faults, Duration time) implements Disturbance {
         @Override
         public Map<SimFault, Integer> run(SimCluster cluster, BooleanSupplier enough) {
-            return cluster.disturb(faults, time, enough).done();
+            return SimNemesis.disturb(cluster, faults, time, enough);
         }
     }
 

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.faults;
 
+import java.util.function.BooleanSupplier;
+import io.taffrail.simulation.queues.SimQueue;
+import io.taffrail.simulation.groups.SimGroup;
 import io.taffrail.simulation.SimChance;
 import io.taffrail.simulation.SimCluster;
 import io.taffrail.simulation.SimWorld;
@@ -34,7 +37,7 @@ public final class SimNemesis {
     private final Map<SimFault, Integer> done = new EnumMap<>(SimFault.class);
     private boolean active;
 
-    public SimNemesis(SimCluster cluster, Set<SimFault> faults) {
+    private SimNemesis(SimCluster cluster, Set<SimFault> faults) {
         this.world = cluster.world();
         this.chance = new SimChance(world);
         this.nodes = new NodeHarm(cluster, chance);
@@ -48,23 +51,28 @@ public final class SimNemesis {
         this.tiers = new TierHarm(cluster, chance);
         this.workers = new WorkerHarm(cluster, chance);
         // Clients recover faster than nodes, so their faults only meet if there are more of them.
-        boolean harmsClients = cluster.group().isPresent() || cluster.options().queue().isPresent();
+        boolean harmsClients = cluster.options().group().isPresent() || cluster.options().queue().isPresent();
         this.longestPeace = LONGEST_PEACE.dividedBy(harmsClients ? 2 : 1);
         this.faults = List.copyOf(faults.stream().sorted().toList());
     }
 
-    public void start() {
-        active = true;
-        strikeLater();
-    }
-
-    public void stop() {
-        active = false;
-    }
-
-    /** Returns how often each fault took place. */
-    public Map<SimFault, Integer> done() {
-        return done;
+    /**
+     * Runs a cluster with {@code faults}, for {@code time} or until {@code enough} holds. Returns
+     * how often each fault took place.
+     */
+    public static Map<SimFault, Integer> disturb(SimCluster cluster, Set<SimFault> faults, Duration time, BooleanSupplier enough) {
+        SimNemesis nemesis = new SimNemesis(cluster, faults);
+        if (SimFault.allowingProgress().containsAll(faults)) {
+            cluster.workload(SimGroup.class).ifPresent(group -> group.invariants().requireProgress());
+        }
+        if (faults.equals(Set.of(SimFault.COORDINATOR_KILLED))) {
+            cluster.workload(SimQueue.class).ifPresent(queue -> queue.invariants().requireLastingLeases());
+        }
+        nemesis.active = true;
+        nemesis.strikeLater();
+        cluster.runUntil(enough, time);
+        nemesis.active = false;
+        return nemesis.done;
     }
 
     private void strikeLater() {

@@ -3,6 +3,7 @@ package io.taffrail.simulation.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.simulation.SimClusterFactory;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.grpc.Channel;
@@ -272,8 +273,8 @@ final class ConsumeScenarioTest {
 
     /** Starts a cluster with a topic that has so many records in each partition. */
     private void start(int brokers, int partitions, int records) {
-        cluster = new SimCluster(1, SimOptions.ALONE.withBrokers(brokers).withGroup(GroupBug.NONE));
-        group = cluster.group().orElseThrow();
+        cluster = SimClusterFactory.create(1, SimOptions.ALONE.withBrokers(brokers).withGroup(GroupBug.NONE));
+        group = SimGroup.of(cluster);
         cluster.nodes().forEach(SimNode::start);
         await(
                 "brokers are ready",

@@ -37,7 +37,7 @@ public final class GroupHarm {
     }
 
     private SimGroup group() {
-        return cluster.group().orElseThrow();
+        return SimGroup.of(cluster);
     }
 
     private SimMember victim(String fate) {

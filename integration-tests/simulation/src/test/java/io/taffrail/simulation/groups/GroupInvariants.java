@@ -3,6 +3,7 @@ package io.taffrail.simulation.groups;
 
 import static io.taffrail.model.Invariants.check;
 
+import io.taffrail.simulation.SimOptions;
 import io.taffrail.broker.coordinator.StoredGroups;
 import io.taffrail.broker.coordinator.decide.CoordinatorRules;
 import io.taffrail.broker.coordinator.decide.GroupChecks;
@@ -77,7 +78,7 @@ public final class GroupInvariants {
     Optional<PartitionEntry> partition() {
         return cluster.image()
                 .topic(TopicEntry.GROUPS)
-                .flatMap(topic -> topic.partition(SimGroup.PARTITION));
+                .flatMap(topic -> topic.partition(SimOptions.GROUP_PARTITION));
     }
 
     /** Returns the committed state of the group's partitions. */
@@ -96,7 +97,7 @@ public final class GroupInvariants {
     }
 
     private long nowMs() {
-        return cluster.group().orElseThrow().nowMs();
+        return SimGroup.of(cluster).nowMs();
     }
 
     // Coordinators

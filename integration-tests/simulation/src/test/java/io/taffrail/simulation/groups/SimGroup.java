@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.groups;
 
+import java.time.Duration;
+import java.util.function.BooleanSupplier;
+import io.taffrail.simulation.SimOptions;
+import io.taffrail.simulation.SimWorkload;
 import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.Membership;
-import io.taffrail.broker.coordinator.StoredGroups;
 import io.taffrail.broker.coordinator.decide.BuggyRules;
 import io.taffrail.broker.coordinator.decide.CoordinatorRules;
 import io.taffrail.broker.coordinator.decide.GroupBug;
@@ -23,13 +26,14 @@ import java.util.Random;
 import java.util.concurrent.TimeUnit;
 
 /** Consumer group that reads the topic that grows and the one that is created again and again. */
-public final class SimGroup {
-    public static final String NAME = "billing";
-    public static final int PARTITION = StoredGroups.partitionOf(NAME); // of __groups
+public final class SimGroup implements SimWorkload {
+    public static final String NAME = SimOptions.GROUP;
     static final long SESSION_MS = GroupTimeouts.DEFAULT.sessionMs();
 
     private static final List<String> TOPICS = List.of(SimCluster.TOPIC, SimTopicCycle.NAME);
     private static final int FIRST_MEMBERS = 2;
+    private static final Duration SETTLES = Duration.ofSeconds(15);
+    private static final Duration IDLES = Duration.ofSeconds(3); // above a heartbeat's interval
 
     private final SimCluster cluster;
     private final GroupBug bug;
@@ -46,8 +50,21 @@ public final class SimGroup {
         this.invariants = new GroupInvariants(cluster);
     }
 
+    /** Returns the group of a cluster that has one. */
+    public static SimGroup of(SimCluster cluster) {
+        return cluster.workload(SimGroup.class).orElseThrow();
+    }
+
+    @Override
+    public void attach() {
+        for (SimBroker broker : cluster.brokers()) {
+            broker.coordinateWith(() -> rules(broker));
+            broker.serveThrough(services -> streams.watch(broker, services));
+        }
+    }
+
     /** Returns the rules for the coordinators of a new process. */
-    public CoordinatorRules rules(SimBroker broker) {
+    private CoordinatorRules rules(SimBroker broker) {
         return invariants.observed(
                 bug == GroupBug.NONE
                         ? CoordinatorRules.PROTOCOL
@@ -72,6 +89,7 @@ public final class SimGroup {
         return TimeUnit.NANOSECONDS.toMillis(cluster.world().scheduler().nanoTime());
     }
 
+    @Override
     public void start() {
         for (int i = 0; i < FIRST_MEMBERS; i++) {
             startMember();
@@ -114,11 +132,12 @@ public final class SimGroup {
     }
 
     /** Makes the slow members fast. */
+    @Override
     public void heal() {
         loops.forEach(member -> member.needs(0));
     }
 
-    /** Checks the invariants. Called after each step. */
+    @Override
     public void checkStep() {
         if (cluster.world().network().isDisturbed()
                 || cluster.brokers().stream().anyMatch(SimBroker::isPaused)) {
@@ -132,6 +151,20 @@ public final class SimGroup {
      */
     boolean wasSilenced() {
         return nowMs() < silencedUntilMs;
+    }
+
+    /** Checks invariant 6 of docs/internals/groups.md. */
+    @Override
+    public void settle(BooleanSupplier enough) {
+        cluster.runUntil(() -> members.stream().allMatch(SimMember::isWorking), SimCluster.SETTLE_AT_MOST);
+        if (!cluster.runUntil(() -> isSettled() && writesNothing(), SETTLES)) {
+            cluster.world().failed("stuck", new IllegalStateException("the group does not settle: " + this));
+        }
+    }
+
+    private boolean writesNothing() {
+        int batches = invariants.log().size();
+        return !cluster.runUntil(() -> invariants.log().size() > batches, IDLES);
     }
 
     /** Returns whether all records are committed, and members have equal shares (invariant 6). */

@@ -288,7 +288,7 @@ public final class BugScripts {
     /** Lets members join while the owners have received records that they have not processed. */
     public static void joinDuringStalls(SimScript script) {
         script.warmUp();
-        SimGroup group = script.cluster().group().orElseThrow();
+        SimGroup group = SimGroup.of(script.cluster());
         for (int round = 0; round < 6; round++) {
             group.members().remove(0).leave();
             script.pass(800); // the other one gets both partitions
@@ -304,7 +304,7 @@ public final class BugScripts {
      */
     public static void startTwinsDuringFailovers(SimScript script) {
         SimCluster cluster = script.cluster();
-        SimGroup group = cluster.group().orElseThrow();
+        SimGroup group = SimGroup.of(cluster);
         NodeHarm nodes = new NodeHarm(cluster, new SimChance(cluster.world()));
         script.warmUp();
         for (int round = 0; round < 4; round++) {
@@ -323,7 +323,7 @@ public final class BugScripts {
     /** Lets members leave while a reset replaces the grants that they release. */
     public static void leaveDuringResets(SimScript script) {
         SimCluster cluster = script.cluster();
-        SimGroup group = cluster.group().orElseThrow();
+        SimGroup group = SimGroup.of(cluster);
         GroupHarm harm = new GroupHarm(cluster, new SimChance(cluster.world()));
         for (int round = 0; round < 8; round++) {
             group.startMember();

@@ -3,8 +3,8 @@ package io.taffrail.simulation.planted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.SeedSearch;
-import io.taffrail.simulation.SimCluster;
 import io.taffrail.simulation.SimOptions;
 import io.taffrail.simulation.SimRun;
 import io.taffrail.simulation.SimScript;
@@ -99,7 +99,7 @@ final class PlantedBugsSimulationTest {
      */
     record SetUp(SimOptions options, Disturbance disturbance, String finding) {
         SimRun run(long seed, PlantedBug bug) {
-            return SimRun.of(new SimCluster(seed, options, bug), disturbance);
+            return SimRun.of(SimClusterFactory.create(seed, options, bug), disturbance);
         }
 
         boolean finds(long seed, PlantedBug bug) {

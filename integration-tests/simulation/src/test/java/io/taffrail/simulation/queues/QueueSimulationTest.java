@@ -3,6 +3,7 @@ package io.taffrail.simulation.queues;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.LongRun;
 import io.taffrail.simulation.SeedSearch;
 import io.taffrail.simulation.SimCluster;
@@ -36,13 +37,13 @@ final class QueueSimulationTest {
     SimRun run(long seed, WorkBug bug, Set<SimFault> faults, Duration time) {
         SimOptions options = faults.equals(ALL) ? SimOptions.ROOMY : SimOptions.USUAL;
         SimCluster cluster =
-                new SimCluster(
+                SimClusterFactory.create(
                         seed,
                         options.withQueue(
                                 new QueueOptions(
                                         seed % 2 != 0 || bug == WorkBug.KEYS_IGNORED, bug)));
         SimRun run = SimRun.of(cluster, Disturbance.random(faults, time));
-        effects.addAll(cluster.queue().invariants().effects());
+        effects.addAll(SimQueue.of(cluster).invariants().effects());
         done.addAll(run.done().keySet());
         return run;
     }

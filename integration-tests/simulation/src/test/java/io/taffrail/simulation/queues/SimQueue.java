@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.queues;
 
+import io.taffrail.simulation.SimOptions;
+import io.taffrail.simulation.SimWorkload;
 import io.taffrail.api.v1.DescribeQueueRequest;
 import io.taffrail.api.v1.DescribeQueueResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
@@ -16,7 +18,6 @@ import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.node.ReservedTasks;
 import io.taffrail.simulation.SimCluster;
 import io.taffrail.simulation.SimDoor;
-import io.taffrail.simulation.groups.SimGroup;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,9 +25,9 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /** Work queue on the main topic, with its workers. */
-public final class SimQueue {
+public final class SimQueue implements SimWorkload {
     /** Name of the simulated group too, so that both use the same partition of {@code __groups}. */
-    static final String NAME = SimGroup.NAME;
+    static final String NAME = SimOptions.GROUP;
 
     static final int MAX_ATTEMPTS = 4;
 
@@ -37,8 +38,8 @@ public final class SimQueue {
     private final SimCluster cluster;
     private final QueueOptions options;
     private final QueueInvariants invariants;
-    private final SimDoor door;
     private final List<SimWorker> workers = new ArrayList<>();
+    private SimDoor door;
     private int started;
     private boolean made;
     private Optional<QueueDescription> finished = Optional.empty();
@@ -48,7 +49,16 @@ public final class SimQueue {
         this.cluster = cluster;
         this.options = options;
         this.invariants = new QueueInvariants(cluster, options.ordered());
-        this.door = cluster.clients().door();
+    }
+
+    /** Returns the queue of a cluster that has one. */
+    static SimQueue of(SimCluster cluster) {
+        return cluster.workload(SimQueue.class).orElseThrow();
+    }
+
+    @Override
+    public void attach() {
+        door = cluster.clients().door();
     }
 
     public QueueInvariants invariants() {
@@ -61,6 +71,7 @@ public final class SimQueue {
     }
 
     /** Creates the queue, and then starts its workers. */
+    @Override
     public void start() {
         create();
         cluster.require("the queue is made", () -> made);
@@ -102,6 +113,7 @@ public final class SimQueue {
     }
 
     /** Checks a cluster whose faults and producers have ended. */
+    @Override
     public void settle(BooleanSupplier enough) {
         if (cluster.brokers().stream()
                 .flatMap(each -> each.broker().stream())

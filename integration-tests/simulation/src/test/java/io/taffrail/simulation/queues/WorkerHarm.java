@@ -19,15 +19,15 @@ public final class WorkerHarm {
     }
 
     private SimWorker victim(String fate) {
-        SimWorker worker = chance.oneOf(cluster.queue().workers());
+        SimWorker worker = chance.oneOf(SimQueue.of(cluster).workers());
         cluster.world().note(worker + " " + fate);
         return worker;
     }
 
     private SimWorker replaced(String fate) {
         SimWorker worker = victim(fate);
-        cluster.queue().workers().remove(worker);
-        cluster.queue().startWorker();
+        SimQueue.of(cluster).workers().remove(worker);
+        SimQueue.of(cluster).startWorker();
         return worker;
     }
 
@@ -52,7 +52,7 @@ public final class WorkerHarm {
     }
 
     public void breakStream(Runnable happened) {
-        chance.oneOf(cluster.queue().workers()).reconnect();
+        chance.oneOf(SimQueue.of(cluster).workers()).reconnect();
         happened.run();
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.tiers;
 
-import io.taffrail.broker.replication.tier.TieredPartitionDecisions;
+import io.taffrail.simulation.SimWorkload;
 import io.taffrail.controller.decide.CommandResult;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -25,7 +25,7 @@ import java.util.Optional;
 import java.util.Random;
 
 /** Object store of a cluster with tiered topics, its invariants, and the readers of old records. */
-public final class SimTiers {
+public final class SimTiers implements SimWorkload {
     public static final List<String> BROKER_SETTINGS =
             List.of("retention.interval.ms=500", "tier.sweep.interval.ms=2000");
 
@@ -55,6 +55,21 @@ public final class SimTiers {
         this.lateCommits = new LateCommits(cluster);
     }
 
+    /** Returns the tiers of a cluster that has tiered topics. */
+    public static SimTiers of(SimCluster cluster) {
+        return cluster.workload(SimTiers.class).orElseThrow();
+    }
+
+    @Override
+    public void attach() {
+        cluster.decideWith(decisions());
+        cluster.raft().withhold(lateCommits::keeps);
+        for (SimBroker broker : cluster.brokers()) {
+            broker.configure(BROKER_SETTINGS);
+            broker.tierTo(() -> storeOf(broker), bug::plan);
+        }
+    }
+
     public SimBucket bucket() {
         return bucket;
     }
@@ -73,10 +88,6 @@ public final class SimTiers {
 
     Map<TierEffect, Integer> effects() {
         return effects;
-    }
-
-    public TieredPartitionDecisions plan() {
-        return bug.plan();
     }
 
     /** Returns the decisions of the controllers, and checks each of them. */
@@ -139,6 +150,7 @@ public final class SimTiers {
     }
 
     /** Starts the readers. They run until the end. */
+    @Override
     public void start() {
         bug.plantIn(cluster.world().network());
         for (int i = 0; i < READERS; i++) {
@@ -173,10 +185,12 @@ public final class SimTiers {
                         () -> askLater(door));
     }
 
+    @Override
     public void checkStep() {
         invariants.checkStep();
     }
 
+    @Override
     public void heal() {
         bucket.heal();
     }

@@ -55,7 +55,7 @@ public final class TierEnding {
      */
     public TierEnding(SimCluster cluster, BooleanSupplier enough) {
         this.cluster = cluster;
-        this.tiers = cluster.tiers();
+        this.tiers = SimTiers.of(cluster);
         this.invariants = tiers.invariants();
         this.enough = enough;
     }

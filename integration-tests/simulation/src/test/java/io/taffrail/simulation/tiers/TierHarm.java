@@ -26,7 +26,7 @@ public final class TierHarm {
     }
 
     private SimBucket bucket() {
-        return cluster.tiers().bucket();
+        return SimTiers.of(cluster).bucket();
     }
 
     /** Ends a fault after a while. It has happened if {@code effects} has risen by then. */
@@ -86,14 +86,14 @@ public final class TierHarm {
     }
 
     public void delayCommits(Runnable happened) {
-        cluster.tiers().lateCommits().repeat();
-        cluster.tiers().lateCommits().hold(chance.some(LATEST_COMMIT), happened);
+        SimTiers.of(cluster).lateCommits().repeat();
+        SimTiers.of(cluster).lateCommits().hold(chance.some(LATEST_COMMIT), happened);
     }
 
     /** Lets a leader's next task in the store wait until another broker may have uploaded. */
     public void hangUploads(PlacementHarm places, Runnable happened) {
         List<PartitionEntry> led =
-                cluster.tiers().invariants().partitions().stream()
+                SimTiers.of(cluster).invariants().partitions().stream()
                         .filter(entry -> entry.leader().isPresent())
                         .toList();
         if (led.isEmpty()) {
@@ -119,7 +119,7 @@ public final class TierHarm {
                     .scheduler()
                     .after(
                             absence.minusSeconds(1),
-                            () -> cluster.tiers().lateCommits().hold(FALLING_BEHIND, happened));
+                            () -> SimTiers.of(cluster).lateCommits().hold(FALLING_BEHIND, happened));
         }
     }
 

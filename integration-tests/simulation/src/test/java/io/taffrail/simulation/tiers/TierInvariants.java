@@ -67,7 +67,7 @@ final class TierInvariants implements SimBucket.Listener {
     }
 
     private SimulatedStore store() {
-        return cluster.tiers().bucket().snapshot();
+        return SimTiers.of(cluster).bucket().snapshot();
     }
 
     UploadedLog logOf(PartitionEntry entry) {
@@ -209,7 +209,7 @@ final class TierInvariants implements SimBucket.Listener {
             violated("1, I9: %s has a batch twice: %s".formatted(describe(entry), record));
         }
         if (record.aborted()) {
-            cluster.tiers().count(TierEffect.ABORTED_UPLOAD);
+            SimTiers.of(cluster).count(TierEffect.ABORTED_UPLOAD);
         }
         SimHistory history = cluster.clients().history();
         if (nameOf(entry).equals(SimCluster.TOPIC) && !history.isLossy()) {
@@ -241,7 +241,7 @@ final class TierInvariants implements SimBucket.Listener {
             return;
         }
         history.deleting(entry.partition(), log.startOffset());
-        cluster.tiers().count(TierEffect.EXPIRY);
+        SimTiers.of(cluster).count(TierEffect.EXPIRY);
     }
 
     private boolean mayHaveExpired(PartitionEntry entry, UploadedLog log) {
@@ -291,7 +291,7 @@ final class TierInvariants implements SimBucket.Listener {
                         .filter(found ->
                                 !image.tiers().retired().containsKey(found.name().tierId()))
                         .isPresent()) {
-            cluster.tiers().count(TierEffect.ORPHAN_DELETED);
+            SimTiers.of(cluster).count(TierEffect.ORPHAN_DELETED);
         }
         onChange(key);
     }
@@ -391,7 +391,7 @@ final class TierInvariants implements SimBucket.Listener {
                     .filter(id -> !topic.tier().owned().contains(id))
                     .forEach(onlyRead::add);
         }
-        return cluster.tiers().bucket().keys().stream()
+        return SimTiers.of(cluster).bucket().keys().stream()
                 .filter(key ->
                         !needed.contains(key)
                                 && ObjectKey.parse(key)
@@ -470,7 +470,7 @@ final class TierInvariants implements SimBucket.Listener {
             return;
         }
         if (shortLeaders.remove(key, entry.leaderEpoch())) {
-            cluster.tiers().count(TierEffect.LEADER_RESTART);
+            SimTiers.of(cluster).count(TierEffect.LEADER_RESTART);
         }
         PartitionLog local = leading.get();
         long last = log.endOffset() - 1;

@@ -3,6 +3,7 @@ package io.taffrail.simulation.tiers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.api.v1.AlterTopicConfigRequest;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.DeleteTopicRequest;
@@ -26,8 +27,8 @@ import org.junit.jupiter.api.Test;
 final class TierLatePutsTest {
     private static final String TOPIC = SimCluster.TOPIC;
     private final SimCluster cluster =
-            new SimCluster(1, SimOptions.ALONE.withTier(TierOptions.PLAIN));
-    private final SimBucket bucket = cluster.tiers().bucket();
+            SimClusterFactory.create(1, SimOptions.ALONE.withTier(TierOptions.PLAIN));
+    private final SimBucket bucket = SimTiers.of(cluster).bucket();
 
     @BeforeEach
     void letARetryOvertakeAPut() {

@@ -50,8 +50,8 @@ final class TierQuery {
         this.door = door;
         this.entry = entry;
         this.done = done;
-        this.topic = cluster.tiers().invariants().nameOf(entry);
-        this.log = cluster.tiers().invariants().logOf(entry);
+        this.topic = SimTiers.of(cluster).invariants().nameOf(entry);
+        this.log = SimTiers.of(cluster).invariants().logOf(entry);
         this.uploadedEnd = log.endOffset();
         this.localStart =
                 cluster.brokers().stream()
@@ -121,7 +121,7 @@ final class TierQuery {
                                     .filter(oldest ->
                                             oldest.leaderEpoch() > before.get().leaderEpoch())
                                     .isPresent()) {
-                        cluster.tiers().count(TierEffect.FORGOTTEN_EPOCH);
+                        SimTiers.of(cluster).count(TierEffect.FORGOTTEN_EPOCH);
                     }
                 });
     }
@@ -209,7 +209,7 @@ final class TierQuery {
             require(false, "expected %s, read %s".formatted(expected, found));
         }
         if (!found.isEmpty() && start < localStart) {
-            cluster.tiers().count(TierEffect.REMOTE_READ);
+            SimTiers.of(cluster).count(TierEffect.REMOTE_READ);
         }
     }
 
@@ -228,7 +228,7 @@ final class TierQuery {
                                 .isPresent(),
                 "no such record at " + answer);
         if (found < localStart) {
-            cluster.tiers().count(TierEffect.REMOTE_SEARCH);
+            SimTiers.of(cluster).count(TierEffect.REMOTE_SEARCH);
         }
     }
 
@@ -281,9 +281,9 @@ final class TierQuery {
                         require(
                                 !found.message().contains("object store")
                                         || (found.message().contains("checksum")
-                                                && cluster.tiers().bucket().damagedDownloads() > 1),
+                                                && SimTiers.of(cluster).bucket().damagedDownloads() > 1),
                                 found.toString());
-                case READ_FAILED -> cluster.tiers().count(TierEffect.FAILED_READ);
+                case READ_FAILED -> SimTiers.of(cluster).count(TierEffect.FAILED_READ);
                 default -> {}
             }
         });
@@ -292,7 +292,7 @@ final class TierQuery {
 
     private void require(boolean holds, String otherwise) {
         if (!holds) {
-            cluster.tiers()
+            SimTiers.of(cluster)
                     .invariants()
                     .violated(
                             "1: a reader of %s-%d, with the offsets %d to %d uploaded: %s"

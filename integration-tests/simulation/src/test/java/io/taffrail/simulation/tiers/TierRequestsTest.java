@@ -3,6 +3,7 @@ package io.taffrail.simulation.tiers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.simulation.RecordForm;
 import io.taffrail.simulation.SimBroker;
@@ -29,9 +30,9 @@ final class TierRequestsTest {
     private static final Duration ROUND = Duration.ofSeconds(10);
 
     private final SimCluster cluster =
-            new SimCluster(1, SimOptions.ALONE.withTier(TierOptions.PLAIN));
+            SimClusterFactory.create(1, SimOptions.ALONE.withTier(TierOptions.PLAIN));
     private final SimBroker broker = cluster.brokers().get(0);
-    private final SimBucket bucket = cluster.tiers().bucket();
+    private final SimBucket bucket = SimTiers.of(cluster).bucket();
     private final SimHistory history = new SimHistory(partition -> Long.MAX_VALUE);
     private int producers;
 
@@ -81,7 +82,7 @@ final class TierRequestsTest {
     }
 
     private void assertAllIsUploadedWithoutGarbage() {
-        TierInvariants invariants = cluster.tiers().invariants();
+        TierInvariants invariants = SimTiers.of(cluster).invariants();
         assertThat(invariants.logOf(invariants.partitions().get(0)).endOffset())
                 .isEqualTo(history.acknowledgedCount());
         assertThat(invariants.garbage()).isEmpty();
@@ -203,7 +204,7 @@ final class TierRequestsTest {
         cluster.runFor(ROUND);
         assertAllIsUploadedWithoutGarbage();
         bucket.finishLatePuts();
-        assertThat(cluster.tiers().invariants().garbage()).isNotEmpty();
+        assertThat(SimTiers.of(cluster).invariants().garbage()).isNotEmpty();
 
         cluster.runFor(Duration.ofMinutes(10));
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.tiers;
 
+import io.taffrail.simulation.SimClusterFactory;
 import com.google.common.base.Throwables;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.simulation.LoggedBugs;
@@ -29,7 +30,7 @@ record TierRun(SimRun run, Map<TierEffect, Integer> effects) {
 
     /** Runs a cluster that has the faults of {@code half} twice. */
     static TierRun of(long seed, SimOptions options, Disturbance half) {
-        SimCluster cluster = new SimCluster(seed, options);
+        SimCluster cluster = SimClusterFactory.create(seed, options);
         List<String> wrong = new ArrayList<>();
         List<Map<SimFault, Integer>> halves = new ArrayList<>();
         try (LoggedBugs bugs = new LoggedBugs()) {
@@ -52,7 +53,7 @@ record TierRun(SimRun run, Map<TierEffect, Integer> effects) {
                         cluster.clients().history().acknowledgedCount(),
                         wrong,
                         cluster.world().trace()),
-                cluster.tiers().effects());
+                SimTiers.of(cluster).effects());
     }
 
     private static void run(

@@ -85,7 +85,7 @@ final class WrongStores {
                 super.put(key, content);
                 Optional<PartitionLog> log =
                         parse(key, ObjectKey.Kind.MANIFEST)
-                                .flatMap(cluster.tiers()::partitionOf)
+                                .flatMap(SimTiers.of(cluster)::partitionOf)
                                 .flatMap(broker::log);
                 try {
                     if (log.isPresent()) {

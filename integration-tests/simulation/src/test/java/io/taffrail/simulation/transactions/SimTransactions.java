@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.transactions;
 
+import io.taffrail.simulation.SimWorkload;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.CreateTopicResponse;
 import io.taffrail.logstore.PartitionLog;
@@ -16,7 +17,7 @@ import java.util.function.BooleanSupplier;
  * Writers of a cluster, the two topics of their transactions, and their readers. One topic is
  * compacted. The positions of the writers' group are in the topic of the other clients.
  */
-public final class SimTransactions {
+public final class SimTransactions implements SimWorkload {
     public static final String LEDGER = "ledger";
     static final String BALANCES = "balances"; // compacted; the key is the writer
     static final List<Output> OUTPUTS =
@@ -36,17 +37,13 @@ public final class SimTransactions {
         }
     }
 
-    /** Waits for a condition, and fails the run if it does not come true. */
-    public interface Settling {
-        void until(String what, BooleanSupplier condition);
-    }
-
     public SimTransactions(SimCluster cluster) {
         this.cluster = cluster;
         this.outcomes = new TransactionOutcomes(cluster.world());
     }
 
-    public void create() {
+    @Override
+    public void createTopics() {
         create(topic(LEDGER, 2).putAllConfigs(cluster.options().tierConfigs()).build());
         create(
                 topic(BALANCES, 1)
@@ -75,11 +72,13 @@ public final class SimTransactions {
                         failure -> cluster.world().scheduler().after(AGAIN, () -> create(request)));
     }
 
-    public boolean isMade() {
+    @Override
+    public boolean hasTopics() {
         return topicsMade == 2;
     }
 
-    public void work() {
+    @Override
+    public void start() {
         for (String name : List.of("", "importer", "importer")) {
             SimWriter writer = new SimWriter(cluster, outcomes, name);
             writers.add(writer);
@@ -95,29 +94,30 @@ public final class SimTransactions {
         readers.forEach(SimCommittedReader::start);
     }
 
+    @Override
     public void stop() {
         writers.forEach(SimWriter::stop);
     }
 
-    /** Returns whether the replicas of a partition may differ because of compaction. */
+    @Override
     public boolean compacts(PartitionEntry entry) {
         String topic = cluster.image().topic(entry.topicId()).orElseThrow().topic().name();
         return topic.equals(BALANCES) || topic.equals("__groups");
     }
 
-    /** Checks a cluster whose faults have ended. */
-    public void settle(Settling settling) {
-        settling.until(
-                "the writers have stopped", () -> writers.stream().allMatch(SimWriter::isIdle));
-        settling.until("6: no transaction is open", this::noneIsOpen);
+    @Override
+    public void settle(BooleanSupplier enough) {
+        cluster.settle(
+                "the writers have stopped", () -> writers.stream().allMatch(SimWriter::isIdle), enough);
+        cluster.settle("6: no transaction is open", this::noneIsOpen, enough);
         SimWriter last = new SimWriter(cluster, outcomes, "");
         last.closeAllAndCommit();
-        settling.until(
+        cluster.settle(
                 "2, 6: a transaction continues the position, and all markers are confirmed",
-                () -> last.isIdle() && noneIsOpen());
+                () -> last.isIdle() && noneIsOpen(), enough);
         readFromTheStart();
-        settling.until(
-                "the readers are at the end", () -> readers.stream().allMatch(this::isAtTheEnd));
+        cluster.settle(
+                "the readers are at the end", () -> readers.stream().allMatch(this::isAtTheEnd), enough);
         readers.forEach(reader -> outcomes.checkComplete(reader.output(), reader.values()));
         outcomes.checkCommitted();
     }

@@ -4,6 +4,8 @@ package io.taffrail.simulation.transactions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
+import io.taffrail.simulation.SimClusterFactory;
+import io.taffrail.simulation.faults.SimNemesis;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Sets;
 import com.google.common.util.concurrent.ListenableFuture;
@@ -22,6 +24,8 @@ import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.simulation.LoggedBugs;
 import io.taffrail.simulation.LongRun;
 import io.taffrail.simulation.SeedSearch;
+import io.taffrail.simulation.SimBroker;
+import io.taffrail.broker.coordinator.decide.CoordinatorRules;
 import io.taffrail.simulation.SimCluster;
 import io.taffrail.simulation.SimDoor;
 import io.taffrail.simulation.SimOptions;
@@ -59,8 +63,11 @@ final class StagedSimulationTest {
                     SimFault.ORDERLY_STOP);
 
     private static SimRun run(long seed, StagedBug bug) {
-        SimCluster cluster = new SimCluster(seed, SimOptions.USUAL);
-        cluster.brokers().forEach(broker -> broker.coordinateWith(bug.rules()));
+        SimCluster cluster = SimClusterFactory.create(seed, SimOptions.USUAL);
+        for (SimBroker broker : cluster.brokers()) {
+CoordinatorRules rules = bug.rules();
+broker.coordinateWith(() -> rules);
+}
         List<StagedWriterSim> writers =
                 Stream.of("a", "b", "c").map(name -> new StagedWriterSim(cluster, name)).toList();
         BooleanSupplier hasFailed = () -> !cluster.anomalies().isEmpty();
@@ -79,7 +86,7 @@ final class StagedSimulationTest {
             writers.forEach(StagedWriterSim::start);
             cluster.runFor(Duration.ofSeconds(3));
             Map<SimFault, Integer> done =
-                    cluster.disturb(FAULTS, Duration.ofSeconds(20), hasFailed).done();
+                    SimNemesis.disturb(cluster, FAULTS, Duration.ofSeconds(20), hasFailed);
             writers.forEach(StagedWriterSim::stopsAndIsIdle);
             cluster.healAndSettle(hasFailed);
             cluster.settle(
