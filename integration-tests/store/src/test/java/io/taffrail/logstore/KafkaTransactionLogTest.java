@@ -12,7 +12,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 /** Tests the shares of a staged writer in a log (K4, K7). */
-class StagedLogTest {
+class KafkaTransactionLogTest {
     private static final long WRITER = WriterIds.of(1, 0, 1);
 
     private CompactedTable table;

@@ -50,7 +50,7 @@ import org.junit.jupiter.params.provider.EnumSource;
 /**
  * Tests the transactions of staged writers in whole clusters, while nodes and networks have faults.
  */
-final class StagedSimulationTest {
+final class KafkaTransactionSimulationTest {
     private static final Set<SimFault> FAULTS =
             EnumSet.of(
                     SimFault.KILL,
@@ -62,14 +62,14 @@ final class StagedSimulationTest {
                     SimFault.JITTER,
                     SimFault.ORDERLY_STOP);
 
-    private static SimRun run(long seed, StagedBug bug) {
+    private static SimRun run(long seed, KafkaTransactionBug bug) {
         SimCluster cluster = SimClusterFactory.create(seed, SimOptions.USUAL);
         for (SimBroker broker : cluster.brokers()) {
 CoordinatorRules rules = bug.rules();
 broker.coordinateWith(() -> rules);
 }
-        List<StagedWriterSim> writers =
-                Stream.of("a", "b", "c").map(name -> new StagedWriterSim(cluster, name)).toList();
+        List<KafkaTransactionWriter> writers =
+                Stream.of("a", "b", "c").map(name -> new KafkaTransactionWriter(cluster, name)).toList();
         BooleanSupplier hasFailed = () -> !cluster.anomalies().isEmpty();
         try (LoggedBugs bugs = new LoggedBugs()) {
             cluster.start();
@@ -78,20 +78,20 @@ broker.coordinateWith(() -> rules);
                     stub ->
                             stub.createTopic(
                                     CreateTopicRequest.newBuilder()
-                                            .setTopic(StagedWriterSim.TOPIC)
-                                            .setPartitionCount(StagedWriterSim.PARTITIONS)
+                                            .setTopic(KafkaTransactionWriter.TOPIC)
+                                            .setPartitionCount(KafkaTransactionWriter.PARTITIONS)
                                             .setReplicationFactor(3)
                                             .build()),
-                    () -> cluster.image().topic(StagedWriterSim.TOPIC).isPresent());
-            writers.forEach(StagedWriterSim::start);
+                    () -> cluster.image().topic(KafkaTransactionWriter.TOPIC).isPresent());
+            writers.forEach(KafkaTransactionWriter::start);
             cluster.runFor(Duration.ofSeconds(3));
             Map<SimFault, Integer> done =
                     SimNemesis.disturb(cluster, FAULTS, Duration.ofSeconds(20), hasFailed);
-            writers.forEach(StagedWriterSim::stopsAndIsIdle);
+            writers.forEach(KafkaTransactionWriter::stopsAndIsIdle);
             cluster.healAndSettle(hasFailed);
             cluster.settle(
                     "the writers have stopped",
-                    () -> writers.stream().allMatch(StagedWriterSim::stopsAndIsIdle),
+                    () -> writers.stream().allMatch(KafkaTransactionWriter::stopsAndIsIdle),
                     hasFailed);
             cluster.runFor(Duration.ofSeconds(3));
             List<String> wrong =
@@ -124,7 +124,7 @@ broker.coordinateWith(() -> rules);
         return answers.get(0).orElseThrow();
     }
 
-    private static List<String> check(SimCluster cluster, List<StagedWriterSim> writers) {
+    private static List<String> check(SimCluster cluster, List<KafkaTransactionWriter> writers) {
         List<String> wrong = new ArrayList<>();
         if (ask(
                                 cluster,
@@ -139,7 +139,7 @@ broker.coordinateWith(() -> rules);
         }
         List<String> committed =
                 writers.stream().flatMap(writer -> writer.committed().stream()).sorted().toList();
-        for (int partition = 0; partition < StagedWriterSim.PARTITIONS; partition++) {
+        for (int partition = 0; partition < KafkaTransactionWriter.PARTITIONS; partition++) {
             List<String> read = read(cluster, partition).stream().sorted().toList();
             if (!read.equals(committed)) {
                 wrong.add(
@@ -150,7 +150,7 @@ broker.coordinateWith(() -> rules);
                                                 Set.copyOf(read), Set.copyOf(committed))));
             }
         }
-        for (StagedWriterSim writer :
+        for (KafkaTransactionWriter writer :
                 writers.stream().filter(each -> !each.committed().isEmpty()).toList()) {
             DescribeGroupResponse group =
                     ask(
@@ -181,7 +181,7 @@ broker.coordinateWith(() -> rules);
                 cluster.invariants()
                         .committedEnd(
                                 cluster.image()
-                                        .topic(StagedWriterSim.TOPIC)
+                                        .topic(KafkaTransactionWriter.TOPIC)
                                         .orElseThrow()
                                         .topic()
                                         .topicId(),
@@ -190,7 +190,7 @@ broker.coordinateWith(() -> rules);
         for (long next = 0; next < end; ) {
             ReadRequest request =
                     ReadRequest.newBuilder()
-                            .setTopic(StagedWriterSim.TOPIC)
+                            .setTopic(KafkaTransactionWriter.TOPIC)
                             .setPartition(partition)
                             .setStart(
                                     StartPosition.newBuilder()
@@ -206,7 +206,7 @@ broker.coordinateWith(() -> rules);
     }
 
     private static void holds(long seed) {
-        SimRun run = run(seed, StagedBug.NONE);
+        SimRun run = run(seed, KafkaTransactionBug.NONE);
         assertThat(run.wrong()).describedAs(run::report).isEmpty();
         assertThat(run.acknowledged()).isGreaterThan(10);
     }
@@ -225,7 +225,7 @@ broker.coordinateWith(() -> rules);
     @Tag("seeds")
     @ParameterizedTest
     @EnumSource(mode = EnumSource.Mode.EXCLUDE, names = "NONE")
-    void findsThePlantedBug(StagedBug bug) {
+    void findsThePlantedBug(KafkaTransactionBug bug) {
         SeedSearch.require(
                 bug,
                 SeedSearch.CLUSTER_SEEDS,

@@ -34,7 +34,7 @@ import java.util.stream.IntStream;
  * and into the metadata of a position. Requests are repeated, some long after their answer, and the
  * producer crashes now and then.
  */
-final class StagedWriterSim {
+final class KafkaTransactionWriter {
     static final String TOPIC = "staged";
     static final int PARTITIONS = 2;
 
@@ -54,7 +54,7 @@ final class StagedWriterSim {
     private boolean stopped;
     private boolean idle;
 
-    StagedWriterSim(SimCluster cluster, String name) {
+    KafkaTransactionWriter(SimCluster cluster, String name) {
         this.world = cluster.world();
         this.door = cluster.clients().door();
         this.name = name;

@@ -24,7 +24,7 @@ import java.util.OptionalInt;
 import java.util.stream.IntStream;
 
 /** Bugs that can be planted in the coordinators of staged writers. */
-enum StagedBug {
+enum KafkaTransactionBug {
     NONE,
     /** K2: a request ends the transaction that is open, whatever its number. */
     ANY_NUMBER,
