@@ -20,7 +20,8 @@ final class DiskReturnSimulationTest {
     private SimCluster cluster;
 
     private void start(long seed, int brokers) {
-        cluster = SimClusterFactory.create(seed, brokers == 1 ? SimOptions.ALONE : SimOptions.USUAL);
+        cluster =
+                SimClusterFactory.create(seed, brokers == 1 ? SimOptions.ALONE : SimOptions.USUAL);
         cluster.start();
         pass(1);
     }

@@ -80,11 +80,7 @@ public final class SimBroker extends SimNode {
     private final DiskStall stall = new DiskStall(this);
 
     SimBroker(
-            SimWorld world,
-            int id,
-            String controllers,
-            PlantedBug bug,
-            SimInvariants invariants) {
+            SimWorld world, int id, String controllers, PlantedBug bug, SimInvariants invariants) {
         super(world, id);
         this.bug = bug;
         this.invariants = invariants;
@@ -231,9 +227,7 @@ public final class SimBroker extends SimNode {
                         new NodeMetrics(meters),
                         why -> died(started, why));
         broker = Optional.of(made);
-        host().listen(
-                        started,
-                        serviceView.apply(made.services()));
+        host().listen(started, serviceView.apply(made.services()));
         made.join(isReady -> ready = isReady);
     }
 

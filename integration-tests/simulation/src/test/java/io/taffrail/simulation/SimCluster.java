@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation;
 
-import java.util.function.Function;
 import io.taffrail.api.internal.v1.ReplicaServiceGrpc;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.CreateTopicResponse;
@@ -24,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 
 /**
@@ -61,7 +61,11 @@ public final class SimCluster {
     private TopicId topicId;
     private MetadataImage newest = MetadataImage.EMPTY;
 
-    SimCluster(long seed, SimOptions options, PlantedBug bug, Function<SimCluster, List<SimWorkload>> workloadsOf) {
+    SimCluster(
+            long seed,
+            SimOptions options,
+            PlantedBug bug,
+            Function<SimCluster, List<SimWorkload>> workloadsOf) {
         this.seed = seed;
         this.options = options;
         this.bug = bug;

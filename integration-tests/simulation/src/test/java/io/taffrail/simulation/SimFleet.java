@@ -66,11 +66,7 @@ public final class SimFleet {
     public SimBroker addBroker() {
         SimBroker broker =
                 new SimBroker(
-                        world,
-                        brokers.size(),
-                        SimCluster.listed(controller),
-                        bug,
-                        invariants);
+                        world, brokers.size(), SimCluster.listed(controller), bug, invariants);
         broker.clock().leap(leapt);
         brokers.add(broker);
         return broker;

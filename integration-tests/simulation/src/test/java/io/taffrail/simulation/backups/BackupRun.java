@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.backups;
 
-import io.taffrail.simulation.SimClusterFactory;
-import io.taffrail.simulation.faults.SimNemesis;
 import com.google.common.base.Throwables;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.taffrail.api.BackupTranslator;
@@ -24,9 +22,11 @@ import io.taffrail.simulation.LoggedBugs;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimChance;
 import io.taffrail.simulation.SimCluster;
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.SimOptions;
 import io.taffrail.simulation.SimRun;
 import io.taffrail.simulation.faults.SimFault;
+import io.taffrail.simulation.faults.SimNemesis;
 import io.taffrail.simulation.network.SimNetwork;
 import io.taffrail.simulation.tiers.SimBucket;
 import io.taffrail.simulation.tiers.TierHarm;

@@ -3,8 +3,6 @@ package io.taffrail.simulation.backups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.simulation.SimClusterFactory;
-import io.taffrail.simulation.tiers.SimTiers;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.Timestamp;
 import io.taffrail.api.internal.v1.BackupPiece;
@@ -21,10 +19,12 @@ import io.taffrail.model.tier.BackupPoint;
 import io.taffrail.simulation.RecordForm;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimCluster;
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.SimNode;
 import io.taffrail.simulation.SimOptions;
 import io.taffrail.simulation.SimProducer;
 import io.taffrail.simulation.tiers.SimBucket;
+import io.taffrail.simulation.tiers.SimTiers;
 import io.taffrail.simulation.tiers.TierEnding;
 import io.taffrail.simulation.tiers.TierOptions;
 import io.taffrail.tier.backup.BackupObjectKeys;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.backups;
 
-import io.taffrail.simulation.SimClusterFactory;
 import com.google.common.collect.Sets;
 import io.taffrail.api.BackupTranslator;
 import io.taffrail.api.internal.v1.BackupIndex;
@@ -23,6 +22,7 @@ import io.taffrail.simulation.CommitHistory;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimChance;
 import io.taffrail.simulation.SimCluster;
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.SimDoor;
 import io.taffrail.simulation.SimNode;
 import io.taffrail.simulation.SimOptions;

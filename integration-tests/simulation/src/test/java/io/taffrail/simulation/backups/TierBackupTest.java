@@ -3,8 +3,6 @@ package io.taffrail.simulation.backups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.simulation.SimClusterFactory;
-import io.taffrail.simulation.tiers.SimTiers;
 import io.taffrail.api.v1.AlterTopicConfigRequest;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.DeleteTopicRequest;
@@ -18,10 +16,12 @@ import io.taffrail.model.tier.TierId;
 import io.taffrail.simulation.RecordForm;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimCluster;
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.SimNode;
 import io.taffrail.simulation.SimOptions;
 import io.taffrail.simulation.SimProducer;
 import io.taffrail.simulation.tiers.SimBucket;
+import io.taffrail.simulation.tiers.SimTiers;
 import io.taffrail.simulation.tiers.TierEnding;
 import io.taffrail.simulation.tiers.TierOptions;
 import io.taffrail.testsupport.SimulatedStore;

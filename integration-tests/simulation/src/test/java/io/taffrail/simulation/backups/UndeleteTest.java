@@ -4,7 +4,6 @@ package io.taffrail.simulation.backups;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.taffrail.simulation.SimClusterFactory;
 import com.google.common.util.concurrent.ListenableFuture;
 import com.google.protobuf.ByteString;
 import io.grpc.Channel;
@@ -35,6 +34,7 @@ import io.taffrail.model.tier.BackupMetadata;
 import io.taffrail.model.tier.BackupPoint;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimCluster;
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.SimDoor;
 import io.taffrail.simulation.SimNode;
 import io.taffrail.simulation.SimOptions;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.faults;
 
-import io.taffrail.simulation.SimOptions;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimChance;
 import io.taffrail.simulation.SimCluster;
 import io.taffrail.simulation.SimNode;
+import io.taffrail.simulation.SimOptions;
 import io.taffrail.testsupport.PowerCut;
 import io.taffrail.testsupport.StopMode;
 import java.time.Duration;

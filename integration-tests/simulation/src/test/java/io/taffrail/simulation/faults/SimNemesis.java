@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.faults;
 
-import java.util.function.BooleanSupplier;
-import io.taffrail.simulation.queues.SimQueue;
-import io.taffrail.simulation.groups.SimGroup;
 import io.taffrail.simulation.SimChance;
 import io.taffrail.simulation.SimCluster;
 import io.taffrail.simulation.SimWorld;
 import io.taffrail.simulation.groups.GroupHarm;
+import io.taffrail.simulation.groups.SimGroup;
+import io.taffrail.simulation.queues.SimQueue;
 import io.taffrail.simulation.queues.WorkerHarm;
 import io.taffrail.simulation.tiers.TierHarm;
 import java.time.Duration;
@@ -15,6 +14,7 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.BooleanSupplier;
 
 /** Causes random faults, ends them after a while, and counts those that took place. */
 public final class SimNemesis {
@@ -51,7 +51,8 @@ public final class SimNemesis {
         this.tiers = new TierHarm(cluster, chance);
         this.workers = new WorkerHarm(cluster, chance);
         // Clients recover faster than nodes, so their faults only meet if there are more of them.
-        boolean harmsClients = cluster.options().group().isPresent() || cluster.options().queue().isPresent();
+        boolean harmsClients =
+                cluster.options().group().isPresent() || cluster.options().queue().isPresent();
         this.longestPeace = LONGEST_PEACE.dividedBy(harmsClients ? 2 : 1);
         this.faults = List.copyOf(faults.stream().sorted().toList());
     }
@@ -60,13 +61,16 @@ public final class SimNemesis {
      * Runs a cluster with {@code faults}, for {@code time} or until {@code enough} holds. Returns
      * how often each fault took place.
      */
-    public static Map<SimFault, Integer> disturb(SimCluster cluster, Set<SimFault> faults, Duration time, BooleanSupplier enough) {
+    public static Map<SimFault, Integer> disturb(
+            SimCluster cluster, Set<SimFault> faults, Duration time, BooleanSupplier enough) {
         SimNemesis nemesis = new SimNemesis(cluster, faults);
         if (SimFault.allowingProgress().containsAll(faults)) {
-            cluster.workload(SimGroup.class).ifPresent(group -> group.invariants().requireProgress());
+            cluster.workload(SimGroup.class)
+                    .ifPresent(group -> group.invariants().requireProgress());
         }
         if (faults.equals(Set.of(SimFault.COORDINATOR_KILLED))) {
-            cluster.workload(SimQueue.class).ifPresent(queue -> queue.invariants().requireLastingLeases());
+            cluster.workload(SimQueue.class)
+                    .ifPresent(queue -> queue.invariants().requireLastingLeases());
         }
         nemesis.active = true;
         nemesis.strikeLater();

@@ -3,7 +3,6 @@ package io.taffrail.simulation.groups;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.simulation.SimClusterFactory;
 import com.google.common.util.concurrent.Futures;
 import com.google.common.util.concurrent.ListenableFuture;
 import io.grpc.Channel;
@@ -22,6 +21,7 @@ import io.taffrail.model.LogError;
 import io.taffrail.simulation.RecordForm;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimCluster;
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.SimDoor;
 import io.taffrail.simulation.SimNode;
 import io.taffrail.simulation.SimOptions;
@@ -273,7 +273,9 @@ final class ConsumeScenarioTest {
 
     /** Starts a cluster with a topic that has so many records in each partition. */
     private void start(int brokers, int partitions, int records) {
-        cluster = SimClusterFactory.create(1, SimOptions.ALONE.withBrokers(brokers).withGroup(GroupBug.NONE));
+        cluster =
+                SimClusterFactory.create(
+                        1, SimOptions.ALONE.withBrokers(brokers).withGroup(GroupBug.NONE));
         group = SimGroup.of(cluster);
         cluster.nodes().forEach(SimNode::start);
         await(

@@ -3,7 +3,6 @@ package io.taffrail.simulation.groups;
 
 import static io.taffrail.model.Invariants.check;
 
-import io.taffrail.simulation.SimOptions;
 import io.taffrail.broker.coordinator.StoredGroups;
 import io.taffrail.broker.coordinator.decide.CoordinatorRules;
 import io.taffrail.broker.coordinator.decide.GroupChecks;
@@ -28,6 +27,7 @@ import io.taffrail.model.cluster.TopicEntry;
 import io.taffrail.model.group.GrantedPosition;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimCluster;
+import io.taffrail.simulation.SimOptions;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.HashMap;

@@ -4,10 +4,10 @@ package io.taffrail.simulation.groups;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
-import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.broker.coordinator.decide.GroupBug;
 import io.taffrail.simulation.LongRun;
 import io.taffrail.simulation.SeedSearch;
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.SimOptions;
 import io.taffrail.simulation.SimRun;
 import io.taffrail.simulation.faults.Disturbance;
@@ -48,7 +48,9 @@ final class GroupSimulationTest {
 
         private Set<SimFault> runAndCheck() {
             SimRun run =
-                    SimRun.of(SimClusterFactory.create(seed, options.withGroup(GroupBug.NONE)), disturbance);
+                    SimRun.of(
+                            SimClusterFactory.create(seed, options.withGroup(GroupBug.NONE)),
+                            disturbance);
             assertThat(run.wrong()).describedAs(run::report).isEmpty();
             return run.done().keySet();
         }
@@ -134,7 +136,8 @@ final class GroupSimulationTest {
     }
 
     private static SimRun runNarrow(long seed, GroupBug bug) {
-        return SimRun.of(SimClusterFactory.create(seed, SimOptions.USUAL.withGroup(bug)), narrow(bug));
+        return SimRun.of(
+                SimClusterFactory.create(seed, SimOptions.USUAL.withGroup(bug)), narrow(bug));
     }
 
     /** Returns faults with which most runs find the bug. */

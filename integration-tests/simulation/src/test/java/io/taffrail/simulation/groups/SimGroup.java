@@ -1,10 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.groups;
 
-import java.time.Duration;
-import java.util.function.BooleanSupplier;
-import io.taffrail.simulation.SimOptions;
-import io.taffrail.simulation.SimWorkload;
 import io.taffrail.api.v1.ConsumeOpen;
 import io.taffrail.api.v1.Membership;
 import io.taffrail.broker.coordinator.decide.BuggyRules;
@@ -16,7 +12,10 @@ import io.taffrail.broker.coordinator.state.PartitionId;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimCluster;
+import io.taffrail.simulation.SimOptions;
 import io.taffrail.simulation.SimTopicCycle;
+import io.taffrail.simulation.SimWorkload;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
@@ -24,6 +23,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.TimeUnit;
+import java.util.function.BooleanSupplier;
 
 /** Consumer group that reads the topic that grows and the one that is created again and again. */
 public final class SimGroup implements SimWorkload {
@@ -156,9 +156,13 @@ public final class SimGroup implements SimWorkload {
     /** Checks invariant 6 of docs/internals/groups.md. */
     @Override
     public void settle(BooleanSupplier enough) {
-        cluster.runUntil(() -> members.stream().allMatch(SimMember::isWorking), SimCluster.SETTLE_AT_MOST);
+        cluster.runUntil(
+                () -> members.stream().allMatch(SimMember::isWorking), SimCluster.SETTLE_AT_MOST);
         if (!cluster.runUntil(() -> isSettled() && writesNothing(), SETTLES)) {
-            cluster.world().failed("stuck", new IllegalStateException("the group does not settle: " + this));
+            cluster.world()
+                    .failed(
+                            "stuck",
+                            new IllegalStateException("the group does not settle: " + this));
         }
     }
 

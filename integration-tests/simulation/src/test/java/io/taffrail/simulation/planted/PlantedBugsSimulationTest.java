@@ -3,8 +3,8 @@ package io.taffrail.simulation.planted;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.SeedSearch;
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.SimOptions;
 import io.taffrail.simulation.SimRun;
 import io.taffrail.simulation.SimScript;

@@ -3,10 +3,10 @@ package io.taffrail.simulation.queues;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.LongRun;
 import io.taffrail.simulation.SeedSearch;
 import io.taffrail.simulation.SimCluster;
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.SimOptions;
 import io.taffrail.simulation.SimRun;
 import io.taffrail.simulation.faults.Disturbance;

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.queues;
 
-import io.taffrail.simulation.SimOptions;
-import io.taffrail.simulation.SimWorkload;
 import io.taffrail.api.v1.DescribeQueueRequest;
 import io.taffrail.api.v1.DescribeQueueResponse;
 import io.taffrail.api.v1.LogServiceGrpc;
@@ -18,6 +16,8 @@ import io.taffrail.api.v1.StartPosition;
 import io.taffrail.broker.node.ReservedTasks;
 import io.taffrail.simulation.SimCluster;
 import io.taffrail.simulation.SimDoor;
+import io.taffrail.simulation.SimOptions;
+import io.taffrail.simulation.SimWorkload;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.tiers;
 
-import io.taffrail.simulation.SimWorkload;
 import io.taffrail.controller.decide.CommandResult;
 import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.PartitionEntry;
@@ -10,6 +9,7 @@ import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimChance;
 import io.taffrail.simulation.SimCluster;
 import io.taffrail.simulation.SimDoor;
+import io.taffrail.simulation.SimWorkload;
 import io.taffrail.simulation.raft.Decisions;
 import io.taffrail.testsupport.SimulatedStore;
 import io.taffrail.tier.format.ObjectKey;

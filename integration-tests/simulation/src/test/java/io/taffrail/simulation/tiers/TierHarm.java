@@ -119,7 +119,10 @@ public final class TierHarm {
                     .scheduler()
                     .after(
                             absence.minusSeconds(1),
-                            () -> SimTiers.of(cluster).lateCommits().hold(FALLING_BEHIND, happened));
+                            () ->
+                                    SimTiers.of(cluster)
+                                            .lateCommits()
+                                            .hold(FALLING_BEHIND, happened));
         }
     }
 

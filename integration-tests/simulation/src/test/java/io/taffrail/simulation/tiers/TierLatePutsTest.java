@@ -3,12 +3,12 @@ package io.taffrail.simulation.tiers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.api.v1.AlterTopicConfigRequest;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.DeleteTopicRequest;
 import io.taffrail.simulation.RecordForm;
 import io.taffrail.simulation.SimCluster;
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.SimHistory;
 import io.taffrail.simulation.SimNode;
 import io.taffrail.simulation.SimOptions;

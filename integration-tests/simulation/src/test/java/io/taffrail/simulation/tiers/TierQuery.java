@@ -281,7 +281,8 @@ final class TierQuery {
                         require(
                                 !found.message().contains("object store")
                                         || (found.message().contains("checksum")
-                                                && SimTiers.of(cluster).bucket().damagedDownloads() > 1),
+                                                && SimTiers.of(cluster).bucket().damagedDownloads()
+                                                        > 1),
                                 found.toString());
                 case READ_FAILED -> SimTiers.of(cluster).count(TierEffect.FAILED_READ);
                 default -> {}

@@ -3,11 +3,11 @@ package io.taffrail.simulation.tiers;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.simulation.RecordForm;
 import io.taffrail.simulation.SimBroker;
 import io.taffrail.simulation.SimCluster;
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.SimHistory;
 import io.taffrail.simulation.SimNode;
 import io.taffrail.simulation.SimOptions;

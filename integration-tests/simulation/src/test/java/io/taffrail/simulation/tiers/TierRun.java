@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.tiers;
 
-import io.taffrail.simulation.SimClusterFactory;
 import com.google.common.base.Throwables;
 import io.taffrail.controller.decide.ControllerState;
 import io.taffrail.simulation.LoggedBugs;
 import io.taffrail.simulation.SimCluster;
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.SimOptions;
 import io.taffrail.simulation.SimRun;
 import io.taffrail.simulation.faults.Disturbance;

@@ -4,8 +4,6 @@ package io.taffrail.simulation.transactions;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assertions.assertAll;
 
-import io.taffrail.simulation.SimClusterFactory;
-import io.taffrail.simulation.faults.SimNemesis;
 import com.google.common.collect.Iterables;
 import com.google.common.collect.Sets;
 import com.google.common.util.concurrent.ListenableFuture;
@@ -21,17 +19,19 @@ import io.taffrail.api.v1.ReadRequest;
 import io.taffrail.api.v1.ReadResponse;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.api.v1.TransactionServiceGrpc;
+import io.taffrail.broker.coordinator.decide.CoordinatorRules;
 import io.taffrail.simulation.LoggedBugs;
 import io.taffrail.simulation.LongRun;
 import io.taffrail.simulation.SeedSearch;
 import io.taffrail.simulation.SimBroker;
-import io.taffrail.broker.coordinator.decide.CoordinatorRules;
 import io.taffrail.simulation.SimCluster;
+import io.taffrail.simulation.SimClusterFactory;
 import io.taffrail.simulation.SimDoor;
 import io.taffrail.simulation.SimOptions;
 import io.taffrail.simulation.SimRun;
 import io.taffrail.simulation.backups.BackupRun;
 import io.taffrail.simulation.faults.SimFault;
+import io.taffrail.simulation.faults.SimNemesis;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
@@ -65,11 +65,13 @@ final class KafkaTransactionSimulationTest {
     private static SimRun run(long seed, KafkaTransactionBug bug) {
         SimCluster cluster = SimClusterFactory.create(seed, SimOptions.USUAL);
         for (SimBroker broker : cluster.brokers()) {
-CoordinatorRules rules = bug.rules();
-broker.coordinateWith(() -> rules);
-}
+            CoordinatorRules rules = bug.rules();
+            broker.coordinateWith(() -> rules);
+        }
         List<KafkaTransactionWriter> writers =
-                Stream.of("a", "b", "c").map(name -> new KafkaTransactionWriter(cluster, name)).toList();
+                Stream.of("a", "b", "c")
+                        .map(name -> new KafkaTransactionWriter(cluster, name))
+                        .toList();
         BooleanSupplier hasFailed = () -> !cluster.anomalies().isEmpty();
         try (LoggedBugs bugs = new LoggedBugs()) {
             cluster.start();

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.transactions;
 
-import io.taffrail.simulation.SimWorkload;
 import io.taffrail.api.v1.CreateTopicRequest;
 import io.taffrail.api.v1.CreateTopicResponse;
 import io.taffrail.logstore.PartitionLog;
 import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.simulation.SimCluster;
 import io.taffrail.simulation.SimOptions;
+import io.taffrail.simulation.SimWorkload;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -108,16 +108,21 @@ public final class SimTransactions implements SimWorkload {
     @Override
     public void settle(BooleanSupplier enough) {
         cluster.settle(
-                "the writers have stopped", () -> writers.stream().allMatch(SimWriter::isIdle), enough);
+                "the writers have stopped",
+                () -> writers.stream().allMatch(SimWriter::isIdle),
+                enough);
         cluster.settle("6: no transaction is open", this::noneIsOpen, enough);
         SimWriter last = new SimWriter(cluster, outcomes, "");
         last.closeAllAndCommit();
         cluster.settle(
                 "2, 6: a transaction continues the position, and all markers are confirmed",
-                () -> last.isIdle() && noneIsOpen(), enough);
+                () -> last.isIdle() && noneIsOpen(),
+                enough);
         readFromTheStart();
         cluster.settle(
-                "the readers are at the end", () -> readers.stream().allMatch(this::isAtTheEnd), enough);
+                "the readers are at the end",
+                () -> readers.stream().allMatch(this::isAtTheEnd),
+                enough);
         readers.forEach(reader -> outcomes.checkComplete(reader.output(), reader.values()));
         outcomes.checkCommitted();
     }
