@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
+import static io.taffrail.model.Invariants.check;
+
 import io.taffrail.broker.ListenerRegistration;
 import io.taffrail.broker.replication.api.AppendTicket;
 import io.taffrail.broker.replication.api.PartitionLeader;
@@ -24,9 +26,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Loop of one partition of {@code __groups}, in one leader epoch. Lets groups and queues decide in
- * turn, appends their records, and sends their answers once these are committed (G6). The next
- * decision waits only for the write.
+ * Connects the groups and queues of one partition of {@code __groups} to its log, for one leader
+ * epoch. It lets them decide in turn, appends their records, and sends their answers once these
+ * records are committed (G6).
+ *
+ * <p>A decision waits until the leader's log has taken the one before, but not until that is
+ * committed. So the state in memory runs ahead of the high watermark, and many decisions share one
+ * round trip to the followers. That is safe because their answers wait in the {@link
+ * CoordinatorOutbox}. If the leadership ends, the state is dropped together with these answers.
+ *
+ * <p>The loop repairs nothing. If a task throws, or the log may differ from the state, the loop
+ * ends, and a new one begins by reading the log.
  *
  * <p>Belongs to the coordinators' thread, except for {@link #run} and {@link #partition}.
  */
@@ -36,7 +46,7 @@ public final class CoordinatorLoop {
     /** Time for a write, after which the coordinator starts again. */
     private static final Duration APPEND_TIMEOUT = Duration.ofMinutes(1);
 
-    /** State that the loop's log keeps. */
+    /** A state machine that stores its records in the loop's log: the groups, or the queues. */
     public interface Part {
         /** Called before the events that have arrived together are decided. */
         default void beforeTurn() {}
@@ -51,14 +61,43 @@ public final class CoordinatorLoop {
     private final PartitionLeader leader;
     private final CoordinatorEnvironment environment;
     private final CoordinatorTime time;
-    private final AtomicBoolean progressQueued = new AtomicBoolean();
     private final CoordinatorOutbox outbox = new CoordinatorOutbox();
-    private final Deque<Part> parts = new ArrayDeque<>(); // the next to decide is first
     private ListenerRegistration progress = () -> {};
+
+    /** Whether a task that reads the high watermark is queued. One task serves many changes. */
+    private final AtomicBoolean progressQueued = new AtomicBoolean();
+
+    /** The next part to decide is first. It then goes last, so that none starves the other. */
+    private final Deque<Part> parts = new ArrayDeque<>();
+
+    /**
+     * End of the records that the parts have read or written, which may be above the high
+     * watermark.
+     *
+     * <p>Invariant: it never decreases. Each append names it as the offset that it expects, so the
+     * log refuses the append if it has a record that the parts do not know.
+     */
     private long endOffset;
+
+    /** Whether a {@link #turn} is queued. Events that arrive before it are decided together. */
     private boolean turnQueued;
-    private boolean writing; // on another thread
+
+    /**
+     * Whether an append is in progress on another thread.
+     *
+     * <p>Invariant: at most one append is in progress, and no part decides meanwhile. The next
+     * decision must know whether the log has taken this one.
+     */
+    private boolean writing;
+
+    /** Whether the present append was already in progress at the last {@link #takeStall}. */
     private boolean writingSinceTick;
+
+    /**
+     * Why the loop has ended, or empty while it runs.
+     *
+     * <p>Invariant: it is set once, and no part decides afterwards.
+     */
     private Optional<LogFailure> ended = Optional.empty();
 
     /**
@@ -91,8 +130,8 @@ public final class CoordinatorLoop {
     }
 
     /**
-     * Returns milliseconds that stand still while the thread is delayed, independently of those of
-     * groups.
+     * Returns a new clock in milliseconds, which stands still while the thread is delayed (G13).
+     * Reading it does not affect the clock of the groups.
      */
     public LongSupplier newTime() {
         return environment.time().fork()::ms;
@@ -133,6 +172,7 @@ public final class CoordinatorLoop {
         decide();
     }
 
+    /** Lets the parts decide in turn, until one appends or none has anything left to decide. */
     private void decide() {
         int idle = 0;
         while (idle < parts.size() && !writing && ended.isEmpty()) {
@@ -142,7 +182,7 @@ public final class CoordinatorLoop {
         }
     }
 
-    /** Returns whether one write has lasted since the last call. */
+    /** Returns whether one and the same append has been in progress since the last call. */
     boolean takeStall() {
         boolean isStalled = writing && writingSinceTick;
         writingSinceTick = writing;
@@ -157,6 +197,7 @@ public final class CoordinatorLoop {
      * @param onWritten receives why the log has refused all records, or empty if it has taken them
      */
     public void append(List<ProducedBatch> batches, Consumer<Optional<LogFailure>> onWritten) {
+        check(!writing, "the coordinator %s appends during an append", partition());
         writing = true;
         writingSinceTick = false;
         CompletableFuture<AppendTicket> ticket =
@@ -164,19 +205,23 @@ public final class CoordinatorLoop {
                         batches, OptionalLong.of(endOffset), Acks.ALL, APPEND_TIMEOUT, () -> true);
         var _ =
                 ticket.whenCompleteAsync(
-                        (none, thrown) ->
-                                runHere(() -> {
-                                    writing = false;
-                                    onWritten.accept(ended.or(() -> appended(ticket.join())));
-                                    decide();
-                                }),
+                        (none, thrown) -> runHere(() -> onAppendDone(ticket, onWritten)),
                         environment::run);
+    }
+
+    private void onAppendDone(
+            CompletableFuture<AppendTicket> ticket, Consumer<Optional<LogFailure>> onWritten) {
+        writing = false;
+        onWritten.accept(ended.isPresent() ? ended : appended(ticket.join()));
+        decide();
     }
 
     /** Notes the new end of the log. Returns why it has refused the records, if it has. */
     private Optional<LogFailure> appended(AppendTicket ticket) {
         if (ticket instanceof AppendTicket.Refused refusal) {
             LOG.debug("the log {} refuses records: {}", partition(), refusal.failure().summary());
+            // Usually nothing was written, and the part discards its decision. In these three cases
+            // the log has, or may get, records that the parts lack, so it must be read again.
             if (refusal.batch() > 0
                     || refusal.failure().error() == LogError.OFFSET_MISMATCH
                     || refusal.failure().error() == LogError.NOT_COMMITTED_IN_TIME) {
@@ -189,7 +234,9 @@ public final class CoordinatorLoop {
             return Optional.of(refusal.failure());
         }
         List<AppendResult> results = ((AppendTicket.Accepted) ticket).results();
-        endOffset = ((AppendResult.Appended) results.get(results.size() - 1)).endOffset();
+        long newEndOffset = ((AppendResult.Appended) results.getLast()).endOffset();
+        check(endOffset <= newEndOffset, "the log end fell from %d to %d", endOffset, newEndOffset);
+        endOffset = newEndOffset;
         return Optional.empty();
     }
 
@@ -214,16 +261,17 @@ public final class CoordinatorLoop {
         outbox.add(endOffset, nowMs, send, otherwise);
     }
 
-    /** Does the same for a message that is never late. */
+    /** Queues a message until all records so far are committed, however long that takes. */
     void sendLater(Runnable send) {
         outbox.add(endOffset, send);
     }
 
-    /** Ends a lease once all earlier messages have left. */
+    /** Frees reserved memory once all earlier messages have left. */
     void endLater(GroupMemory.Lease lease) {
         outbox.add(endOffset, lease);
     }
 
+    /** Sends the answers and messages that the high watermark allows. */
     void sendCommitted() {
         leader.highWatermark().ifPresent(outbox::committed);
     }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.coordinator;
 
+import static io.taffrail.model.Invariants.check;
+
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.HoldsRequest;
 import io.taffrail.api.internal.v1.HoldsResponse;
@@ -25,19 +27,33 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.batch.ProducedBatch;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.ArrayDeque;
-import java.util.ArrayList;
 import java.util.Deque;
 import java.util.List;
 import java.util.Optional;
 import java.util.SortedSet;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Coordinator of the groups of one partition of {@code __groups}, in one leader epoch. Lets {@link
- * CoordinatorRules} decide about events, and passes the records, messages and answers to the {@link
- * CoordinatorLoop}.
+ * Runs the consumer groups and transactional writers of one partition of {@code __groups}, for one
+ * leader epoch. The rules are in the pure {@link CoordinatorRules}. This class does what they
+ * cannot: it queues events, reads the clock, asks other brokers, and uses the {@link
+ * CoordinatorLoop} to write and to answer.
+ *
+ * <p>An event, such as a commit or a member's message, takes these steps:
+ *
+ * <ol>
+ *   <li>{@link #add(WaitingEvent)} queues it.
+ *   <li>{@link #decide} passes it to the rules together with the others that wait, and appends the
+ *       resulting records. So 300 commits that arrive during one append cost one more append, not
+ *       300.
+ *   <li>If the log takes the records, {@link #accept} moves to the next state. If not, {@link
+ *       #refuse} discards the whole decision. Callers then get the error, and other events are
+ *       decided again.
+ *   <li>The answer leaves when the records are committed (G6).
+ * </ol>
  *
  * <p>Its state belongs to the coordinators' thread. Methods may be called from any thread, unless
  * their comments say otherwise.
@@ -58,8 +74,6 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
     private final CoordinatorTime time;
 
     // For the coordinators' thread only
-    private final Deque<WaitingEvent> waiting = new ArrayDeque<>();
-
     private final PositionReview review;
     private final TransactionMarkerSender markers;
     private final TransactionMarkerWaits markerWaits = new TransactionMarkerWaits();
@@ -68,10 +82,40 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
     private final CoordinatorDowntimeTracker expiry;
     private final GroupReads reads;
 
-    private volatile CoordinatorState state; // other threads only look up the principals of writers
-    private List<WaitingEvent> deciding = List.of(); // neither waiting nor in the outbox
-    private Optional<Lease> growth =
-            Optional.empty(); // while the records of a decision are written
+    /**
+     * The state after the last decision that the log has taken. Other threads only look up the
+     * principals of writers in it.
+     *
+     * <p>Invariant: its table is what a replay of the log would give, apart from an append in
+     * progress. It may be ahead of the high watermark, so answers from it go through the outbox.
+     */
+    private volatile CoordinatorState state;
+
+    /** Events that are not decided yet, in the order in which they will be. */
+    private final Deque<WaitingEvent> waiting = new ArrayDeque<>();
+
+    /**
+     * Events of the decision that is being appended.
+     *
+     * <p>Invariant: until its caller has an answer, an event is in {@link #waiting}, is here, or
+     * has its answer in the outbox. All three are failed when the loop ends, so no caller waits
+     * forever. This list is empty whenever a decision begins.
+     */
+    private List<WaitingEvent> deciding = List.of();
+
+    /**
+     * Memory for what the decision in progress adds to the state. It is reserved during the append,
+     * so that the broker's other coordinators cannot give the same room away (G18).
+     *
+     * <p>Invariant: it is present only while a decision is being appended, so it is empty whenever
+     * a decision begins.
+     */
+    private Optional<Lease> growth = Optional.empty();
+
+    /**
+     * Whether the log has refused a decision since the last tick. Nothing is decided until the next
+     * one, because the same events would be refused again in a busy loop.
+     */
     private boolean refused;
 
     /**
@@ -123,7 +167,10 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         return reply;
     }
 
-    /** Says what queues and groups still need (H1). Fails if this coordinator has ended. */
+    /**
+     * Returns which records retention must keep for queues and groups (H1). Fails if this
+     * coordinator has ended.
+     */
     public CompletableFuture<HoldsResponse> holds(HoldsRequest request) {
         return CompletableFuture.supplyAsync(
                 () -> {
@@ -139,7 +186,9 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         return reads;
     }
 
-    /** Like {@link #ask}, but first gathers the reports for the markers (K4). */
+    /**
+     * Ends a Kafka transaction as {@link #ask} would, but first gathers what its markers need (K4).
+     */
     public CompletableFuture<CoordinatorReply> end(KafkaTransactionEvent.End event) {
         return CompletableFuture.completedFuture(event)
                 .thenComposeAsync(endings::end, environment::run);
@@ -170,7 +219,7 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         return state.shownGroup(groupId).isPresent();
     }
 
-    /** Returns why no group can have a name: a queue has it. */
+    /** Returns a failure if a queue has this name, because groups and queues share their names. */
     public Optional<LogFailure> refusalOfName(String groupId) {
         return queues.has(groupId) && !has(groupId)
                 ? Optional.of(
@@ -183,9 +232,13 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
 
     @Override
     public Optional<LogFailure> refusalOf(CoordinatorEvent event) {
-        return loop.ended()
-                .or(this::overload)
-                .or(() -> event.namedGroup().flatMap(this::refusalOfName));
+        if (hasEnded()) {
+            return loop.ended();
+        }
+        if (waiting.size() >= MAX_WAITING) {
+            return Optional.of(overloaded());
+        }
+        return event.namedGroup().flatMap(this::refusalOfName);
     }
 
     /** Adds an event that no caller waits for. Called on the coordinators' thread. */
@@ -193,7 +246,10 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         add(new WaitingEvent(event, Optional.empty(), Optional.empty()));
     }
 
-    /** Adds an event that comes again later, so that it is dropped if the log refuses it. */
+    /**
+     * Adds an event that may be dropped, because its sender repeats it. It gets a caller that
+     * ignores the reply, since only events without a caller are kept when the log refuses them.
+     */
     void addUnlessBusy(CoordinatorEvent event) {
         add(new WaitingEvent(event, Optional.of(reply -> {}), Optional.empty()));
     }
@@ -210,14 +266,11 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         loop.turnSoon();
     }
 
-    private Optional<LogFailure> overload() {
-        return waiting.size() < MAX_WAITING
-                ? Optional.empty()
-                : Optional.of(
-                        LogFailure.of(
-                                LogError.OVERLOADED,
-                                "%d events wait for the coordinator %s"
-                                        .formatted(waiting.size(), loop.partition())));
+    private LogFailure overloaded() {
+        return LogFailure.of(
+                LogError.OVERLOADED,
+                "%d events wait for the coordinator %s"
+                        .formatted(waiting.size(), loop.partition()));
     }
 
     /**
@@ -273,8 +326,14 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         return true;
     }
 
-    /** Decides about the first {@code count} events that wait. */
+    /**
+     * Decides about the first {@code count} events that wait. Deciding changes nothing, so a result
+     * that cannot be used is simply dropped, and its events stay in the queue.
+     */
     private void decide(int count) {
+        check(
+                deciding.isEmpty() && growth.isEmpty(),
+                "a decision begins before the last has ended");
         List<WaitingEvent> tasks = waiting.stream().limit(count).toList();
         DecisionTime now = time.now();
         CoordinatorResult decision =
@@ -287,17 +346,21 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
                                 environment.timeouts(),
                                 environment.memory().roomFor(state));
         List<ProducedBatch> batches = GroupLog.batches(decision.records(), now.wallMs());
+        // A gap since the last record shows for how long no coordinator ran (G13). Any write would
+        // hide that gap, so the event that accounts for it must be decided first.
         Optional<CoordinatorEvent> running =
                 batches.isEmpty() ? Optional.empty() : expiry.beforeWrite(now);
         if (running.isPresent() && !(tasks.get(0).event() instanceof CoordinatorEvent.Running)) {
             putFirst(running.get());
             return;
         }
+        // Only one batch is stored as a whole or not at all. So several are used only for a single
+        // event, and never for a transaction, whose outcome and positions belong together (T5).
         if (batches.size() > 1 && count > 1) {
             decide(count / 2);
             return;
         }
-        if (batches.size() > 1 && tasks.get(0).event() instanceof CoordinatorEvent.Transact) { // T5
+        if (batches.size() > 1 && tasks.get(0).event() instanceof CoordinatorEvent.Transact) {
             waiting.remove()
                     .refuse(
                             LogFailure.of(
@@ -330,6 +393,10 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         }
     }
 
+    /**
+     * Makes a decision the present state, once the log has taken its records. Its messages and
+     * answers go to the outbox, because the records may not be committed yet.
+     */
     private void accept(List<WaitingEvent> tasks, CoordinatorResult decision, DecisionTime now) {
         expiry.accepted(tasks.get(0).event(), decision, now);
         review.decided(state.table(), decision);
@@ -355,27 +422,34 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         decision.messages().forEach(message -> loop.sendLater(() -> members.send(message)));
         holdUntilSent(tasks, decision);
         for (int i = 0; i < tasks.size(); i++) {
-            CoordinatorReply reply = decision.replies().get(i);
-            tasks.get(i)
-                    .caller()
-                    .ifPresent(caller ->
-                            loop.answerLater(
-                                    now.ms(),
-                                    () -> caller.accept(reply),
-                                    why -> caller.accept(new CoordinatorReply.Refused(why))));
+            answerOnceCommitted(tasks.get(i), decision.replies().get(i), now);
         }
         deciding = List.of();
         decision.queries().forEach(this::findStarts);
         loop.sendCommitted();
     }
 
+    private void answerOnceCommitted(WaitingEvent task, CoordinatorReply reply, DecisionTime now) {
+        if (task.caller().isEmpty()) {
+            return;
+        }
+        Consumer<CoordinatorReply> caller = task.caller().get();
+        loop.answerLater(
+                now.ms(),
+                () -> caller.accept(reply),
+                why -> caller.accept(new CoordinatorReply.Refused(why)));
+    }
+
+    /** Sends markers once the commit of their transaction can no longer be lost (T5). */
     private void markOnceCommitted(List<WriterTransactionPart> shares) {
         if (!shares.isEmpty()) {
             loop.sendLater(() -> markers.send(shares));
         }
     }
 
-    /** Counts the requests of members and the messages to them until the outbox has sent these. */
+    /**
+     * Keeps the memory of members' requests and messages reserved until the outbox has sent these.
+     */
     private void holdUntilSent(List<WaitingEvent> tasks, CoordinatorResult decision) {
         for (WaitingEvent task : tasks) {
             task.lease().ifPresent(loop::endLater);
@@ -407,13 +481,9 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
      * order, until the next tick.
      */
     private void refuse(List<WaitingEvent> tasks, LogFailure why) {
-
         refused = true;
         deciding = List.of();
-
-        List<WaitingEvent> kept = new ArrayList<>(tasks);
-        for (int i = kept.size() - 1; i >= 0; i--) {
-            WaitingEvent task = kept.get(i);
+        for (WaitingEvent task : tasks.reversed()) {
             if (task.caller().isPresent() || hasEnded()) {
                 task.refuse(why);
             } else {
@@ -422,7 +492,9 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         }
     }
 
-    /** Looks up the logs of positions that expire unless they lie inside them (G13). */
+    /**
+     * Asks leaders where their logs start, because overdue positions expire only below that (G13).
+     */
     private void findLogStarts(SortedSet<PartitionId> partitions) {
         if (!partitions.isEmpty()) {
             var _ =
@@ -435,6 +507,7 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
         }
     }
 
+    /** Asks leaders for the offsets at which a group starts (G7). Their answer is a new event. */
     private void findStarts(StartQuery query) {
         Lease lease = environment.memory().reserve(query);
         var _ =
@@ -442,10 +515,16 @@ public final class GroupCoordinator implements CoordinatorLoop.Part, MemberStrea
                         .starts()
                         .find(query)
                         .thenAccept(found ->
-                                environment.run(() -> {
-                                    lease.end();
-                                    add(new CoordinatorEvent.StartsFound(query, found));
-                                }));
+                                onStartsFound(
+                                        new CoordinatorEvent.StartsFound(query, found), lease));
+    }
+
+    /** Called on any thread. */
+    private void onStartsFound(CoordinatorEvent.StartsFound event, Lease lease) {
+        environment.run(() -> {
+            lease.end();
+            add(event);
+        });
     }
 
     /** Returns the present state, which may not be committed yet. */

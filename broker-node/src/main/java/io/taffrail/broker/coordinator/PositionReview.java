@@ -32,9 +32,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Comparison of one coordinator's stored positions with their logs, in the background (G16). It
- * covers all positions when the coordinator begins, each position that changes, and those without
- * an epoch when the metadata changes. Belongs to the coordinators' thread.
+ * Compares the stored positions of one coordinator with their logs in the background, and has wrong
+ * ones corrected (G16). It covers all positions when the coordinator begins, each position that
+ * changes, and those without an epoch when the metadata changes. Belongs to the coordinators'
+ * thread.
+ *
+ * <p>Suppose that a script commits 5000 in a log of 10 records, while the leader cannot be asked.
+ * Members would continue at the end, their commits would count as older, and each restart would
+ * skip what has arrived meanwhile. The owner sees the correction as a reset, so it works with every
+ * client.
  */
 final class PositionReview {
     private static final Logger LOG = LoggerFactory.getLogger(PositionReview.class);

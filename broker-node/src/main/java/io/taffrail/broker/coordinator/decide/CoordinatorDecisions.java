@@ -8,6 +8,7 @@ import io.taffrail.broker.coordinator.state.CoordinatorResult;
 import io.taffrail.broker.coordinator.state.CoordinatorResultBuilder;
 import io.taffrail.broker.coordinator.state.CoordinatorState;
 import io.taffrail.broker.coordinator.state.DecisionTime;
+import io.taffrail.broker.coordinator.state.GroupEntry;
 import io.taffrail.broker.coordinator.state.GroupRefusals;
 import io.taffrail.broker.coordinator.state.GroupTimeouts;
 import io.taffrail.broker.coordinator.state.KafkaTransactionEvent;
@@ -33,15 +34,24 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Forms the pure core of the coordinator of consumer groups and transactions: it takes the state
- * and a list of events, and returns a {@link CoordinatorResult}. Each kind of event goes to the
- * class that decides about it. The caller appends the records of the decision as one batch. If the
- * log refuses them, the whole decision is discarded.
+ * The state machine of consumer groups and transactions. It takes a state and a list of events, and
+ * returns the next state with the records to append and the messages to send. Each kind of event
+ * goes to the class that decides about it.
+ *
+ * <p>It is a pure function: time, free memory and the answers of other brokers come in as arguments
+ * or events, and the given state stays as it is. So the caller can discard a result that the log
+ * refuses, and tests can run any history without threads or disks.
+ *
+ * <p>The log stores the results, not the events. A new coordinator therefore decides nothing again,
+ * and compaction may keep just the last record of each key (G5).
  */
 public final class CoordinatorDecisions {
     private CoordinatorDecisions() {}
 
-    /** Decides about events that happened in this order. */
+    /**
+     * Decides about events that happened in this order. Each sees the effects of the earlier ones,
+     * and gets the reply at its own index.
+     */
     public static CoordinatorResult decide(
             CoordinatorState state,
             List<CoordinatorEvent> events,
@@ -53,6 +63,8 @@ public final class CoordinatorDecisions {
         for (CoordinatorEvent event : events) {
             replies.add(decide(draft, event));
         }
+        // Rebalance after all events, so that members who arrive together cause one assignment
+        // (G14).
         for (String groupId : List.copyOf(draft.touched())) {
             if (draft.roster(groupId).isToBeShared(now.ms())) {
                 PartitionAssignment.share(draft, groupId);
@@ -109,14 +121,15 @@ public final class CoordinatorDecisions {
         return new CoordinatorReply.None();
     }
 
+    /** Deletes a group with its positions, unless it is in use. */
     private static CoordinatorReply delete(
             CoordinatorResultBuilder draft, CoordinatorEvent.Delete event) {
         String groupId = event.groupId();
-        if (draft.table().group(groupId).isEmpty()
-                && draft.table().writers().ofGroup(groupId).isEmpty()) {
+        Optional<GroupEntry> group = draft.table().group(groupId);
+        if (group.isEmpty() && draft.table().writers().ofGroup(groupId).isEmpty()) {
             return new CoordinatorReply.Refused(GroupRefusals.unknown(groupId));
         }
-        if (draft.table().group(groupId).filter(group -> !group.isSupported()).isPresent()) {
+        if (group.isPresent() && !group.get().isSupported()) {
             return new CoordinatorReply.Refused(GroupRefusals.wrongKind(groupId));
         }
         Optional<LogFailure> leased =

@@ -25,7 +25,17 @@ public final class CoordinatorResultBuilder {
     private final DecisionTime now;
     private final GroupTimeouts timeouts;
     private final CoordinatorMemoryBudget room;
+
+    /**
+     * The last record of each key, in the order of the last changes.
+     *
+     * <p>Invariant: applied to the table from before the decision, they give the content of {@link
+     * #table}. Only {@link #write} changes either. A grant that the same decision replaces thus has
+     * no record of its own. It may still be sent, because the record that ends it is committed by
+     * then (G6).
+     */
     private final Map<Object, GroupRecord> records = new LinkedHashMap<>();
+
     private final List<MemberMessage> messages = new ArrayList<>();
     private final List<Long> heartbeats = new ArrayList<>();
     private final List<StartQuery> queries = new ArrayList<>();
@@ -37,7 +47,7 @@ public final class CoordinatorResultBuilder {
     private PMap<Long, StreamOwner> seats;
     private MetadataImage metadata;
     private long memberBytes;
-    private long soughtBytes;
+    private long soughtBytes; // room for the positions that this decision asks leaders for
     private long lastGrant;
     private long cleanUpMs;
 
@@ -111,6 +121,7 @@ public final class CoordinatorResultBuilder {
         return (int) (lastGrant >>> 32);
     }
 
+    /** Returns a number for a grant or lease that was never used before (G1). */
     public long nextGrant() {
         check((int) lastGrant != -1, "this leader epoch has no grant left after %d", lastGrant);
         return ++lastGrant;
@@ -130,6 +141,7 @@ public final class CoordinatorResultBuilder {
         }
     }
 
+    /** Stores a claim. Writes nothing if it is unchanged, which keeps the log small (G15). */
     public void put(String groupId, PartitionId partition, GroupPartitionEntry wanted) {
         Optional<GroupPartitionEntry> before = table.claim(groupId, partition);
         boolean stays =
@@ -209,6 +221,7 @@ public final class CoordinatorResultBuilder {
         }
     }
 
+    /** Drops the roster of a group from memory. */
     public void forget(String groupId) {
         memberBytes -= roster(groupId).bytes();
         rosters = rosters.minus(groupId);
@@ -242,6 +255,7 @@ public final class CoordinatorResultBuilder {
         renewals = renewals.minus(groupId);
     }
 
+    /** Returns the member that uses a stream, or empty if the stream was replaced or has ended. */
     public Optional<StreamOwner> seat(long stream) {
         return Optional.ofNullable(seats.get(stream));
     }
@@ -274,6 +288,7 @@ public final class CoordinatorResultBuilder {
         metadata = newer;
     }
 
+    /** Returns whether the periodic clean-up is due, and if so schedules the next one. */
     public boolean takeCleanUp() {
         if (now.ms() < cleanUpMs) {
             return false;

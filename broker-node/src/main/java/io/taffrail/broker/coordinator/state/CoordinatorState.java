@@ -12,15 +12,27 @@ import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 
 /**
- * State of the coordinator of one partition of the groups' topic, in one leader epoch. Immutable.
+ * All that the coordinator of one partition of {@code __groups} knows, in one leader epoch.
+ * Immutable.
  *
- * @param table what the log holds
- * @param rosters members of the groups, by group id
- * @param renewals last renewal of each stored lease, by group id
- * @param memberBytes sum of the bytes of rosters and renewals
- * @param seats member of each open stream
- * @param lastGrant last grant that was given; the leader epoch is in the upper 32 bits
- * @param cleanUpMs time at which idle groups are looked for
+ * <p>Only the table is stored. Members, streams and renewals change with every heartbeat, so they
+ * exist only in memory, and {@link #begin} makes cautious assumptions about them after a failover.
+ *
+ * @param table the last value of each key in the log. It changes only by records, so a replay gives
+ *     the same table (G5).
+ * @param rosters members of the groups, by group id. A group has members or a lease, never both
+ *     (G19).
+ * @param renewals last renewal of each lease, by group id. Each stored lease of a supported group
+ *     has one.
+ * @param memberBytes heap that members and leases need. It equals the sum of the bytes of all
+ *     rosters and renewals.
+ * @param seats the member of each open stream, by stream number. That member is in its group's
+ *     roster and is connected on this stream. A stream without an entry was replaced or has ended,
+ *     and its messages are ignored (G11).
+ * @param lastGrant the last number given to a grant or lease. No stored one is higher, so the next
+ *     number is new (G1). Its upper 32 bits are the leader epoch: a coordinator of epoch 7 counts
+ *     from 7 × 2³² + 1, above all numbers of epoch 6, even those whose records were lost.
+ * @param cleanUpMs next time at which to look for idle groups and writers
  */
 public record CoordinatorState(
         GroupTable table,
@@ -49,21 +61,20 @@ public record CoordinatorState(
         PMap<String, GroupRoster> rosters = HashTreePMap.empty();
         PMap<String, GroupLeaseRenewal> renewals = HashTreePMap.empty();
         for (String groupId : table.groupIds()) {
-            if (table.group(groupId).filter(GroupEntry::isSupported).isPresent()) {
-                GroupRoster roster = missingOwners(table, groupId, metadata, now, timeouts);
-                if (!roster.members().isEmpty()) {
-                    rosters = rosters.plus(groupId, roster);
-                }
-                Optional<GroupLease> lease = table.group(groupId).flatMap(GroupEntry::lease);
-                if (lease.isPresent()) {
-                    renewals =
-                            renewals.plus(
-                                    groupId,
-                                    GroupLeaseRenewal.of(
-                                            LeaseReport.unknown(lease.get()),
-                                            now,
-                                            lease.get().timeoutMs(timeouts)));
-                }
+            Optional<GroupEntry> group = table.group(groupId);
+            if (group.isEmpty() || !group.get().isSupported()) {
+                continue;
+            }
+            GroupRoster roster = missingOwners(table, groupId, metadata, now, timeouts);
+            if (!roster.members().isEmpty()) {
+                rosters = rosters.plus(groupId, roster);
+            }
+            if (group.get().lease().isPresent()) {
+                GroupLease lease = group.get().lease().get();
+                GroupLeaseRenewal renewal =
+                        GroupLeaseRenewal.of(
+                                LeaseReport.unknown(lease), now, lease.timeoutMs(timeouts));
+                renewals = renewals.plus(groupId, renewal);
             }
         }
         return new CoordinatorState(
@@ -74,7 +85,7 @@ public record CoordinatorState(
                         + renewals.values().stream().mapToLong(GroupLeaseRenewal::bytes).sum(),
                 HashTreePMap.empty(),
                 metadata,
-                // Higher if a coordinator of this epoch has failed, and begins again
+                // The log has higher grants if a coordinator of this epoch has failed before.
                 Math.max((long) leaderEpoch << 32, table.highestGrant()),
                 now.ms() + timeouts.cleanUpMs());
     }
@@ -96,6 +107,9 @@ public record CoordinatorState(
                 table, rosters, renewals, memberBytes, seats, metadata, last, cleanUpMs);
     }
 
+    /**
+     * Returns a member for each stored owner. Its topics are those in which it owns a partition.
+     */
     private static GroupRoster missingOwners(
             GroupTable table,
             String groupId,
@@ -105,14 +119,14 @@ public record CoordinatorState(
         TreeMap<String, SortedSet<String>> topics = new TreeMap<>();
         Map<String, Optional<String>> principals = new HashMap<>();
         for (var claim : table.claims(groupId).entrySet()) {
-            if (claim.getValue().owner().isPresent()) {
-                principals.put(claim.getValue().owner().get(), claim.getValue().principal());
-                SortedSet<String> read =
-                        topics.computeIfAbsent(
-                                claim.getValue().owner().get(), none -> new TreeSet<>());
-                metadata.topic(claim.getKey().topicId())
-                        .ifPresent(topic -> read.add(topic.topic().name()));
+            if (claim.getValue().owner().isEmpty()) {
+                continue;
             }
+            String owner = claim.getValue().owner().get();
+            principals.put(owner, claim.getValue().principal());
+            SortedSet<String> read = topics.computeIfAbsent(owner, none -> new TreeSet<>());
+            metadata.topic(claim.getKey().topicId())
+                    .ifPresent(topic -> read.add(topic.topic().name()));
         }
         GroupRoster roster = GroupRoster.EMPTY;
         for (var owner : topics.entrySet()) {
@@ -160,11 +174,13 @@ public record CoordinatorState(
 
     /** Returns a group, unless it is kept only for its generation, which users do not see (G19). */
     public Optional<GroupEntry> shownGroup(String groupId) {
-        return table.group(groupId)
-                .filter(group ->
-                        group.past().generation() == 0
-                                || !table.isBare(groupId)
-                                || !roster(groupId).members().isEmpty());
+        Optional<GroupEntry> group = table.group(groupId);
+        boolean isHidden =
+                group.isPresent()
+                        && group.get().past().generation() != 0
+                        && table.isBare(groupId)
+                        && roster(groupId).members().isEmpty();
+        return isHidden ? Optional.empty() : group;
     }
 
     /** Returns a group that this build can serve. */

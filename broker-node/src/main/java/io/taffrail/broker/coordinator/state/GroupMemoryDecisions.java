@@ -12,6 +12,10 @@ import java.util.Optional;
  * Decides whether the state of consumer groups may grow within the broker's memory limits (G18).
  * Each method returns the reason for a refusal, or empty. A change that needs no more memory is
  * never refused.
+ *
+ * <p>Without limits, a client that uses a new group id for each start would fill the heap, and a
+ * restart would load it all again. A coordinator judges an owner's share by its own groups alone,
+ * because group ids are spread evenly over the coordinators.
  */
 public final class GroupMemoryDecisions {
     /** Topics that an owner may always bring back to a new coordinator, which knows only some. */

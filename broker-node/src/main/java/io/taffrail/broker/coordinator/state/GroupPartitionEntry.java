@@ -11,11 +11,27 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * Holds what a consumer group stores about one partition: which member owns it, and the committed
- * position at which the next owner continues. One record changes both (G2). The code calls this a
- * claim. Immutable.
+ * Holds what a consumer group stores about one partition: which member owns it under which grant,
+ * and the committed position at which the next owner continues. The code calls this a claim.
+ * Immutable.
  *
- * <p>A broker holds up to a million of these, so the usual one is a single object of 56 bytes.
+ * <p>Owner and position are one record, so a member gets both in one message (G2). With a separate
+ * lookup, a member could get an error during the next rebalance and start at the end of the log.
+ *
+ * <p>The owner's name alone could not fence old requests, as the last line of this example shows:
+ *
+ * <pre>
+ *                                           owner  grant  position
+ *   the partition is assigned to A            A      11       0
+ *   A commits 50 with grant 11                A      11      50
+ *   A releases it at 80, and B gets it        B      12      80
+ *   A's delayed commit of 60 with 11 fails    B      12      80
+ *   an operator resets the group to 0         B      13       0
+ *   B's delayed commit of 5000 with 12 fails  B      13       0
+ * </pre>
+ *
+ * <p>A broker holds up to a million of these, so the usual one is a single object of 56 bytes. That
+ * is why its fields use null and special numbers, which its methods turn into optionals.
  */
 public final class GroupPartitionEntry {
     private static final LogPosition NOWHERE = new LogPosition(0, OptionalInt.empty());
@@ -24,7 +40,7 @@ public final class GroupPartitionEntry {
     private static final long NO_COMMIT = Long.MIN_VALUE;
 
     /**
-     * Parts that most claims have in common.
+     * Fields that are equal in most claims, which therefore share one instance to save memory.
      *
      * @param verbatimShift offset as it was sent, minus that of the position
      */
@@ -45,12 +61,40 @@ public final class GroupPartitionEntry {
         }
     }
 
-    private final String owner; // null if there is none, like the principal
+    /**
+     * Id of the member that got the present grant, or null if the partition is free.
+     *
+     * <p>It counts only while the group has this member, so ask {@link GroupRoster#owns}. A
+     * partition gets an owner only once its position is known (G7).
+     */
+    private final String owner;
+
+    /**
+     * Principal that got the grant, or null if unknown. It stays after a release, like the grant
+     * (G17).
+     */
     private final String principal;
+
+    /**
+     * Fencing token, which a member must name in each commit and release.
+     *
+     * <p>Invariant: it only increases. Each assignment and each move back takes a new one, so a
+     * request from before either is refused (G1). A release keeps it, so the last owner can still
+     * commit until the partition has a new one.
+     */
     private final long grant;
+
+    /**
+     * The committed position: the next offset to process, and the leader epoch or {@link
+     * #NO_EPOCH}. Both have no meaning unless {@link #hasPosition} holds.
+     */
     private final long offset;
+
     private final int epoch;
+
+    /** Epoch of the position as a Kafka client sent it, or {@link #NOT_VERBATIM} (G16). */
     private final int verbatimEpoch;
+
     private final long commitTimeMs;
     private final Rest rest;
 
@@ -187,10 +231,12 @@ public final class GroupPartitionEntry {
                 unknown());
     }
 
+    /** Returns the claim after a member has received the partition. */
     GroupPartitionEntry ownedBy(String memberId, Optional<String> ofMember, long newGrant) {
         return withOwner(Optional.of(memberId), ofMember, newGrant);
     }
 
+    /** Returns the claim without an owner. The position and the grant stay. */
     public GroupPartitionEntry released() {
         return withOwner(Optional.empty(), principal(), grant);
     }
@@ -215,6 +261,7 @@ public final class GroupPartitionEntry {
                 unknown());
     }
 
+    /** Returns the claim after a commit, whose sender and order the caller has checked. */
     public GroupPartitionEntry committed(LogPosition to, String data, long timeMs) {
         return new GroupPartitionEntry(
                 owner(),

@@ -15,6 +15,11 @@ import org.pcollections.TreePMap;
 /**
  * Content of the coordinator's log: the last value of each key. Only {@link #apply} changes it, in
  * normal operation and in replay (G5). Immutable.
+ *
+ * <p>No record is checked against an earlier one. Compaction may have removed "M released the
+ * partition", and "N owns it" must not then look like damage (KAFKA-19862). For the same reason,
+ * the records of partitions may outlive that of their group. They do not count then, and are
+ * deleted when the group is created again or by the next clean-up.
  */
 public final class GroupTable {
     public static final GroupTable EMPTY =

@@ -7,6 +7,9 @@ import java.util.Optional;
 /**
  * Binds the member ids and partition grants of a consumer group to the principal that received
  * them, so that no other principal can use them (G17).
+ *
+ * <p>Neither is a secret. A client could read a member id with {@code DescribeGroup} and replace
+ * that member, or guess its grant and commit past its records.
  */
 public final class MemberPrincipalDecisions {
     private MemberPrincipalDecisions() {}
@@ -19,10 +22,8 @@ public final class MemberPrincipalDecisions {
     /** Returns the principal that may use the grant of a claim. */
     public static Optional<String> of(
             CoordinatorResultBuilder draft, String groupId, GroupPartitionEntry claim) {
-        return claim.owner()
-                .flatMap(draft.roster(groupId)::member)
-                .map(owner -> owner.terms().principal())
-                .orElse(claim.principal());
+        Optional<GroupMemberSession> owner = claim.owner().flatMap(draft.roster(groupId)::member);
+        return owner.isPresent() ? owner.get().terms().principal() : claim.principal();
     }
 
     /** Returns a claim that a member owns under this grant. */

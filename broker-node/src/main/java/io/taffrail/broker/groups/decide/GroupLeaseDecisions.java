@@ -25,6 +25,11 @@ import java.util.Set;
  * Decides who holds the lease of a consumer group whose members another program manages, such as a
  * Kafka gateway (G19). A holder takes, renews and returns the lease, and is fenced if it does not
  * renew in time.
+ *
+ * <p>Taking and ending a lease write the group's record. A renewal writes it only for a handover
+ * with a higher version, so a late renewal cannot restore an older one. The members that a holder
+ * reports exist only in memory. If there is no room for them, the renewal succeeds and only their
+ * number is kept (G18).
  */
 public final class GroupLeaseDecisions {
     private GroupLeaseDecisions() {}

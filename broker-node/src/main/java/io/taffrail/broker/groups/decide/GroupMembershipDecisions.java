@@ -35,24 +35,31 @@ import org.pcollections.TreePMap;
 /**
  * Decides what happens when a member of a consumer group joins, sends a message, leaves or loses
  * its stream (G3, G4, G11).
+ *
+ * <p>A member outlives its stream, because a broken stream does not show that its process has
+ * stopped reading. Suppose that a stream ends at second 0, with the default timeouts:
+ *
+ * <ul>
+ *   <li>If the client's connection was closed, the client knows it or is dead. Its partitions move
+ *       at second 0.5.
+ *   <li>If the broker that forwarded the stream was lost, the client may have noticed nothing. It
+ *       stops by itself after 10 seconds without a message, so its partitions move only at second
+ *       10.
+ *   <li>If it returns earlier and lists its grants, it keeps these partitions, and never stops
+ *       reading.
+ * </ul>
+ *
+ * <p>There is no limit on the time for a record, except during a revocation (G12). If a record took
+ * 7 minutes and the limit were 5, the group would pass it from member to member forever.
  */
 public final class GroupMembershipDecisions {
     private GroupMembershipDecisions() {}
 
+    /** Admits the member that has opened a stream, or ends the stream with the reason. */
     public static void opened(CoordinatorResultBuilder draft, CoordinatorEvent.Opened event) {
         String groupId = event.groupId();
         Optional<GroupEntry> group = draft.table().group(groupId);
-        Optional<LogFailure> refusal =
-                GroupRefusals.unusable(draft, groupId)
-                        .or(() ->
-                                GroupLeaseDecisions.refusal(
-                                        draft, groupId, LogError.WRONG_GROUP_KIND))
-                        .or(() ->
-                                TombstoneHoldDecisions.refusal(
-                                        draft,
-                                        groupId,
-                                        topic -> event.terms().topics().contains(topic)))
-                        .or(() -> GroupMemoryDecisions.ofJoin(draft, event));
+        Optional<LogFailure> refusal = refusalOfJoin(draft, event);
         if (refusal.isPresent()) {
             draft.end(event.stream(), refusal);
             return;
@@ -62,8 +69,9 @@ public final class GroupMembershipDecisions {
             draft.end(event.stream(), Optional.of(exists(draft, before.get())));
             return;
         }
-        before.filter(GroupMemberSession::connected)
-                .ifPresent(member -> draft.end(member.stream(), Optional.of(replaced(member))));
+        if (before.isPresent() && before.get().connected()) {
+            draft.end(before.get().stream(), Optional.of(replaced(before.get())));
+        }
         draft.create(groupId, OptionalLong.empty());
         group.ifPresent(entry -> draft.put(groupId, entry.idleSince(OptionalLong.empty())));
         admit(draft, event, before);
@@ -73,11 +81,33 @@ public final class GroupMembershipDecisions {
         draft.topicsChanged(groupId);
     }
 
+    /** Returns the first reason for which the group cannot take this member, whatever its id. */
+    private static Optional<LogFailure> refusalOfJoin(
+            CoordinatorResultBuilder draft, CoordinatorEvent.Opened event) {
+        String groupId = event.groupId();
+        Optional<LogFailure> refusal = GroupRefusals.unusable(draft, groupId);
+        if (refusal.isEmpty()) {
+            refusal = GroupLeaseDecisions.refusal(draft, groupId, LogError.WRONG_GROUP_KIND);
+        }
+        if (refusal.isEmpty()) {
+            refusal =
+                    TombstoneHoldDecisions.refusal(
+                            draft, groupId, topic -> event.terms().topics().contains(topic));
+        }
+        if (refusal.isEmpty()) {
+            refusal = GroupMemoryDecisions.ofJoin(draft, event);
+        }
+        return refusal;
+    }
+
     /**
      * Returns whether a stream may replace a member of the same id. The process of that member may:
      * it has an id that no other process got, or names a grant that only the member received. Any
      * other process may once the member's connection was closed, or if the member is missing and
      * owns nothing that both could process (G11). Another principal never may (G17).
+     *
+     * <p>If any process could, two with one name would evict each other forever. If none could, a
+     * container that restarts would wait for the timeout of its predecessor.
      */
     private static boolean mayTakeOver(
             CoordinatorResultBuilder draft,
@@ -101,6 +131,7 @@ public final class GroupMembershipDecisions {
                 .anyMatch(claim -> claim.isOwnedBy(memberId));
     }
 
+    /** Returns whether the member owns a partition under the grant that it names. */
     private static boolean owns(
             CoordinatorResultBuilder draft,
             String groupId,
@@ -167,21 +198,18 @@ public final class GroupMembershipDecisions {
             }
         }
         long nowMs = draft.now().ms();
-        draft.put(
-                groupId,
-                draft.roster(groupId)
-                        .with(
-                                new GroupMemberSession(
-                                                memberId,
-                                                event.terms(),
-                                                Presence.CONNECTED,
-                                                event.stream(),
-                                                nowMs + draft.timeouts().sessionMs(),
-                                                nowMs + draft.timeouts().heartbeatMs(),
-                                                revoked,
-                                                HashTreePMap.empty())
-                                        .given(kept.values()))
-                        .toShare(freed ? RebalanceNeed.NOW : RebalanceNeed.SOON));
+        GroupMemberSession member =
+                new GroupMemberSession(
+                        memberId,
+                        event.terms(),
+                        Presence.CONNECTED,
+                        event.stream(),
+                        nowMs + draft.timeouts().sessionMs(),
+                        nowMs + draft.timeouts().heartbeatMs(),
+                        revoked,
+                        HashTreePMap.empty());
+        GroupRoster roster = draft.roster(groupId).with(member.given(kept.values()));
+        draft.put(groupId, roster.toShare(freed ? RebalanceNeed.NOW : RebalanceNeed.SOON));
         MemberPrincipalDecisions.store(draft, groupId, kept.keySet());
         draft.seat(event.stream(), new StreamOwner(groupId, memberId));
         draft.send(
@@ -208,6 +236,9 @@ public final class GroupMembershipDecisions {
         return freed;
     }
 
+    /**
+     * Handles a member's message, which renews its session, and may release partitions or leave.
+     */
     public static void heard(CoordinatorResultBuilder draft, CoordinatorEvent.Heard event) {
         Optional<StreamOwner> seat = draft.seat(event.stream());
         if (seat.isEmpty()) {
@@ -252,6 +283,7 @@ public final class GroupMembershipDecisions {
         return refusal;
     }
 
+    /** Reserves the partitions of a member whose stream has broken, so that it can return (G4). */
     public static void ended(CoordinatorResultBuilder draft, CoordinatorEvent.Ended event) {
         if (event.mayRun()) {
             away(draft, event.stream(), Presence.MISSING, terms -> draft.timeouts().sessionMs());
@@ -260,7 +292,10 @@ public final class GroupMembershipDecisions {
         }
     }
 
-    /** Frees the member's name at once. Its partitions wait, because it may still process (G4). */
+    /**
+     * Handles a member whose broker has ended its {@code Consume} stream. Its name is free at once.
+     * Its partitions wait, because it may still process records that it has received (G4).
+     */
     public static void dismissed(CoordinatorResultBuilder draft, CoordinatorEvent.Dismissed event) {
         away(
                 draft,
@@ -269,6 +304,7 @@ public final class GroupMembershipDecisions {
                 terms -> Math.max(terms.rejoinTimeoutMs(), draft.timeouts().sessionMs()));
     }
 
+    /** Notes that a member has no stream, and when it is removed unless it opens a new one. */
     private static void away(
             CoordinatorResultBuilder draft,
             long stream,

@@ -24,10 +24,20 @@ import java.util.OptionalLong;
  * Decides whether the positions that a client commits for a consumer group are stored (G1, G8,
  * G19). A member must name the present grant of the partition, which fences a former owner. A
  * client outside the group may commit only partitions without an owner.
+ *
+ * <p>Commits can overtake each other, so only a later position replaces the stored one. The leader
+ * epoch is compared before the offset. If offset 900 of epoch 4 is stored:
+ *
+ * <ul>
+ *   <li>Offset 850 of epoch 4 succeeds and changes nothing. It was delayed.
+ *   <li>Offset 700 of epoch 5 is stored. An unclean election has shortened the log, and by offsets
+ *       alone the group could store no progress until the new log was as long as the old one.
+ * </ul>
  */
 public final class OffsetCommitDecisions {
     private OffsetCommitDecisions() {}
 
+    /** Decides about each position by itself, so one that is refused does not stop the others. */
     public static CoordinatorReply commit(
             CoordinatorResultBuilder draft, CoordinatorEvent.Commit event) {
         Optional<LogFailure> refusal = GroupRefusals.unusable(draft, event.groupId());
@@ -38,7 +48,7 @@ public final class OffsetCommitDecisions {
                 GroupLeaseDecisions.refusalOfChange(draft, event.groupId(), event.lease());
         List<Optional<LogFailure>> results = new ArrayList<>(event.positions().size());
         for (GroupPartitionPosition progress : event.positions()) {
-            results.add(fenced.or(() -> commit(draft, event, progress)));
+            results.add(fenced.isPresent() ? fenced : commit(draft, event, progress));
         }
         return new CoordinatorReply.Committed(results);
     }
@@ -48,9 +58,10 @@ public final class OffsetCommitDecisions {
             CoordinatorEvent.Commit event,
             GroupPartitionPosition progress) {
         String groupId = event.groupId();
-        Optional<LogFailure> refusal =
-                refusalOfSender(draft, groupId, progress, event.principal())
-                        .or(() -> TombstoneHoldDecisions.refusalOfCommit(draft, groupId, progress));
+        Optional<LogFailure> refusal = refusalOfSender(draft, groupId, progress, event.principal());
+        if (refusal.isEmpty()) {
+            refusal = TombstoneHoldDecisions.refusalOfCommit(draft, groupId, progress);
+        }
         if (refusal.isPresent()) {
             return refusal;
         }
@@ -66,13 +77,16 @@ public final class OffsetCommitDecisions {
             OffsetExpiryDecisions.renew(draft, groupId, progress.partition());
         }
         if (progress.grant() == 0) {
-            draft.share(
-                    groupId, GroupRoster.RebalanceNeed.NOW); // it may have had no position before
+            // The partition may have its first position now, so that a member can get it.
+            draft.share(groupId, GroupRoster.RebalanceNeed.NOW);
         }
         return refusal;
     }
 
-    /** Stores a position that was pending. Its room was taken then (K9). */
+    /**
+     * Stores a position whose Kafka transaction has committed. That cannot be refused any more, so
+     * its memory was reserved when it became pending (K9).
+     */
     static void apply(
             CoordinatorResultBuilder draft, String groupId, GroupPartitionPosition progress) {
         if (draft.table().claim(groupId, progress.partition()).isEmpty()) {
@@ -129,6 +143,7 @@ public final class OffsetCommitDecisions {
                 : Optional.empty();
     }
 
+    /** Stores the group's first position in a partition, if there is room for it (G18). */
     private static Optional<LogFailure> storeFirst(
             CoordinatorResultBuilder draft,
             String groupId,
@@ -136,10 +151,12 @@ public final class OffsetCommitDecisions {
             Optional<String> principal) {
         Optional<LogFailure> refusal =
                 GroupMemoryDecisions.ofStored(
-                                draft, groupId, GroupHeapSizes.ofClaim(progress.metadata()))
-                        .or(() ->
-                                GroupMemoryDecisions.ofOwner(
-                                        draft, groupId, progress.partition().topicId(), principal));
+                        draft, groupId, GroupHeapSizes.ofClaim(progress.metadata()));
+        if (refusal.isEmpty()) {
+            refusal =
+                    GroupMemoryDecisions.ofOwner(
+                            draft, groupId, progress.partition().topicId(), principal);
+        }
         if (refusal.isEmpty()) {
             putFirst(draft, groupId, progress);
             GroupHistoryDecisions.noteCreator(draft, groupId, principal);
@@ -194,6 +211,7 @@ public final class OffsetCommitDecisions {
         if (!claim.hasPosition()) {
             return write(draft, groupId, progress, claim, to, needsRoom);
         }
+        // A verbatim offset above the checked one lay beyond the log, and moves nothing (G16).
         boolean isBeyondEnd = progress.verbatim().orElse(to).offset() > to.offset();
         if (isBeyondEnd
                 || (to.offset() == claim.position().offset() && to.leaderEpoch().isEmpty())) {

@@ -33,6 +33,9 @@ import org.pcollections.TreePMap;
  *
  * <p>Positions that are overdue stay while one of them lies inside its log, unless their topics set
  * a time. While memory is short, groups without such a position need not be overdue.
+ *
+ * <p>Positions expire for a whole group or topic, never for one partition. Otherwise an active
+ * group would lose its positions in quiet partitions.
  */
 public final class OffsetExpiryDecisions {
     /** Shortest time between two writes that only renew a group (G15). */

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.groups.decide;
 
+import static io.taffrail.model.Invariants.check;
+
 import io.taffrail.broker.coordinator.state.CoordinatorResultBuilder;
 import io.taffrail.broker.coordinator.state.GroupMemberSession;
 import io.taffrail.broker.coordinator.state.GroupPartitionEntry;
@@ -23,6 +25,13 @@ import java.util.TreeMap;
  * Rebalances a consumer group: it computes which member should own each partition, and moves the
  * partitions there. A free partition gets its new owner at once. An owned one is revoked first
  * (G3). Members that are disconnected keep their partitions, but get no more.
+ *
+ * <p>For example, A has committed 50 and is processing the records up to 80 when B joins. If B got
+ * the partition now, both would process 50 to 80. So this round only asks A for it. A releases it
+ * at 80, which causes another round, and that gives B the free partition at 80.
+ *
+ * <p>The target is neither stored nor remembered. Each round computes it from the present owners
+ * and members, so a new coordinator has no half-finished plan to recover (G5).
  */
 public final class PartitionAssignment {
     private final CoordinatorResultBuilder draft;
@@ -94,17 +103,13 @@ public final class PartitionAssignment {
         return member.revoked().containsKey(partition);
     }
 
+    /**
+     * Takes a partition one step towards its target: assigns it if it is free, or else revokes it.
+     */
     private void move(PartitionId partition, GroupPartitionEntry claim, Optional<String> target) {
         Optional<GroupMemberSession> owner = owner(claim);
         if (owner.isEmpty()) {
-            target.ifPresent(memberId -> {
-                GroupMemberSession next = draft.roster(groupId).member(memberId).orElseThrow();
-                GroupPartitionEntry granted =
-                        MemberPrincipalDecisions.granted(claim, next, draft.nextGrant());
-                draft.put(groupId, partition, granted);
-                assigned.computeIfAbsent(memberId, none -> new ArrayList<>())
-                        .add(draft.progress(partition, granted));
-            });
+            target.ifPresent(memberId -> assign(partition, claim, memberId));
         } else if (owner.get().connected()
                 && draft.exists(partition) // otherwise the metadata is old, or the topic deleted
                 && !isRevoked(owner.get(), partition)
@@ -114,6 +119,19 @@ public final class PartitionAssignment {
         }
     }
 
+    private void assign(PartitionId partition, GroupPartitionEntry claim, String memberId) {
+        check(claim.hasPosition(), "%s is assigned before its start is known", partition);
+        GroupMemberSession next = draft.roster(groupId).member(memberId).orElseThrow();
+        GroupPartitionEntry granted =
+                MemberPrincipalDecisions.granted(claim, next, draft.nextGrant());
+        draft.put(groupId, partition, granted);
+        assigned.computeIfAbsent(memberId, none -> new ArrayList<>())
+                .add(draft.progress(partition, granted));
+    }
+
+    /**
+     * Sends a member all its changes in one message, and starts the timeouts of its revocations.
+     */
     private void tell(GroupMemberSession member) {
         List<GroupPartitionPosition> toRelease = revoked.getOrDefault(member.id(), List.of());
         List<GroupPartitionPosition> granted = assigned.getOrDefault(member.id(), List.of());

@@ -31,6 +31,17 @@ import java.util.function.Predicate;
  * the leaders that ask about their open transactions (T1, T4, T5, T7, T8). The writer's new state
  * and the positions of its group are stored in one batch, so a failover cannot keep one without the
  * other.
+ *
+ * <p>A transaction is committed as soon as that batch is. The markers in its partitions only pass
+ * the outcome on to readers. For a writer that has committed the transactions 0 to 2, a request
+ * gets:
+ *
+ * <ul>
+ *   <li>success for number 2 with the same digest, because it is a retry whose answer was lost;
+ *   <li>WRONG_TRANSACTION for any other request below 3;
+ *   <li>TRANSACTION_ABORTED for 3 and above, if the writer is closed;
+ *   <li>otherwise a decision for 3, and WRONG_TRANSACTION above it.
+ * </ul>
  */
 public final class TransactionDecisions {
     /** Maximum number of a writer's shares that wait for their markers. */
@@ -38,6 +49,7 @@ public final class TransactionDecisions {
 
     private TransactionDecisions() {}
 
+    /** Answers a request to commit. The leaders have confirmed its shares before (T3). */
     public static CoordinatorReply decide(
             CoordinatorResultBuilder draft, CoordinatorEvent.Transact event) {
         Optional<WriterEntry> found =
@@ -50,6 +62,7 @@ public final class TransactionDecisions {
             return new CoordinatorReply.Refused(
                     LogFailure.invalidArgument("writer", "is staged, so it needs EndTransaction"));
         }
+        // This comes before the check for a closed writer, because a later close undoes no commit.
         if (event.number() < writer.committedCount()) {
             boolean isRepeated =
                     event.number() == writer.committedCount() - 1
@@ -64,10 +77,16 @@ public final class TransactionDecisions {
                 : decideNext(draft, event, writer);
     }
 
+    /**
+     * Decides about the next transaction of an open writer. A failure aborts it and closes the
+     * writer. An obstacle changes nothing, so the client can send the same request again.
+     */
     private static CoordinatorReply decideNext(
             CoordinatorResultBuilder draft, CoordinatorEvent.Transact event, WriterEntry writer) {
         Optional<LogFailure> failure =
-                event.failure().or(() -> TransactionOffsetDecisions.refusal(draft, event));
+                event.failure().isPresent()
+                        ? event.failure()
+                        : TransactionOffsetDecisions.refusal(draft, event);
         if (failure.isPresent()) {
             String cause = causeOf(failure.get());
             WriterLifecycleDecisions.close(draft, event.writerId(), cause);
@@ -98,8 +117,8 @@ public final class TransactionDecisions {
     /** Returns why a valid transaction cannot commit yet. */
     private static Optional<LogFailure> obstacle(
             CoordinatorResultBuilder draft, CoordinatorEvent.Transact event, WriterEntry writer) {
-        // Otherwise the next confirmed metadata could take the topic for deleted, and drop the
-        // share.
+        // This broker must know each partition. Otherwise its next confirmed metadata might still
+        // lack the topic, and the committed share would be dropped as deleted (G10).
         if (!event.shares().stream().map(TransactionPart::partition).allMatch(draft::exists)) {
             return Optional.of(
                     LogFailure.of(
@@ -113,14 +132,15 @@ public final class TransactionDecisions {
                             "%d shares of earlier transactions wait for their partitions; check the cluster's health"
                                     .formatted(writer.unmarked().size())));
         }
-        Optional<LogFailure> ofPositions =
-                event.moves().isEmpty()
-                        ? Optional.empty()
-                        : GroupMemoryDecisions.ofStored(
-                                draft,
-                                event.groupId(),
-                                TransactionOffsetDecisions.growth(draft, event));
-        return ofPositions.or(() -> WriterMemoryDecisions.ofShares(draft, event.shares().size()));
+        if (!event.moves().isEmpty()) {
+            long growth = TransactionOffsetDecisions.growth(draft, event);
+            Optional<LogFailure> noRoom =
+                    GroupMemoryDecisions.ofStored(draft, event.groupId(), growth);
+            if (noRoom.isPresent()) {
+                return noRoom;
+            }
+        }
+        return WriterMemoryDecisions.ofShares(draft, event.shares().size());
     }
 
     static CoordinatorReply aborted(String cause, String why) {
@@ -150,35 +170,36 @@ public final class TransactionDecisions {
             CoordinatorResultBuilder draft, CoordinatorEvent.Resolve event) {
         List<WriterTransactionPart> decided = new ArrayList<>();
         for (CoordinatorEvent.Resolve.Question question : event.questions()) {
-            resolve(draft, question)
-                    .ifPresent(records ->
-                            decided.add(
-                                    new WriterTransactionPart(
-                                            question.writerId(),
-                                            new TransactionPart(
-                                                    question.number(),
-                                                    question.partition(),
-                                                    records))));
+            Optional<ConfirmedShare> records = resolve(draft, question);
+            if (records.isPresent()) {
+                TransactionPart share =
+                        new TransactionPart(question.number(), question.partition(), records.get());
+                decided.add(new WriterTransactionPart(question.writerId(), share));
+            }
         }
         return new CoordinatorReply.Resolved(decided);
     }
 
+    /**
+     * Returns the records that the leader must commit, which are {@link ConfirmedShare#NONE} for an
+     * abort. Returns empty while the transaction is undecided.
+     */
     private static Optional<ConfirmedShare> resolve(
             CoordinatorResultBuilder draft, CoordinatorEvent.Resolve.Question question) {
         Optional<WriterEntry> found = draft.table().writers().find(question.writerId());
         if (found.isEmpty()) {
-            draft.forgetWriter(question.writerId()); // a former coordinator cannot commit this
+            // A deposed coordinator does not know the newer writers, and must not abort their
+            // records. The answer waits for this tombstone, which only the real one can commit.
+            draft.forgetWriter(question.writerId());
             return Optional.of(ConfirmedShare.NONE);
         }
         WriterEntry writer = found.get();
         if (writer.stage().isPresent()) {
-            return Optional.of(ConfirmedShare.NONE)
-                    .filter(none ->
-                            KafkaTransactionDecisions.aborts(
-                                    draft,
-                                    question.writerId(),
-                                    new KafkaTransaction.InPartition(question.partition()),
-                                    question.ageMs()));
+            var participant = new KafkaTransaction.InPartition(question.partition());
+            boolean aborts =
+                    KafkaTransactionDecisions.aborts(
+                            draft, question.writerId(), participant, question.ageMs());
+            return aborts ? Optional.of(ConfirmedShare.NONE) : Optional.empty();
         }
         if (writer.isOpen() && question.number() >= writer.committedCount()) {
             if (question.ageMs()
@@ -187,42 +208,42 @@ public final class TransactionDecisions {
             }
             WriterLifecycleDecisions.close(draft, question.writerId(), "TIMEOUT");
         }
-        return Optional.of(
-                writer.unmarked().stream()
-                        .filter(share ->
-                                share.number() == question.number()
-                                        && share.partition().equals(question.partition()))
-                        .map(TransactionPart::records)
-                        .findFirst()
-                        .orElse(ConfirmedShare.NONE));
+        for (TransactionPart share : writer.unmarked()) {
+            if (share.number() == question.number()
+                    && share.partition().equals(question.partition())) {
+                return Optional.of(share.records());
+            }
+        }
+        return Optional.of(ConfirmedShare.NONE); // aborted, or left by an attempt that failed
     }
 
+    /**
+     * Drops the shares whose markers are committed, because no leader asks about them again (T7).
+     */
     public static void marked(CoordinatorResultBuilder draft, CoordinatorEvent.Marked event) {
         Map<Long, Set<TransactionPart>> byWriter = new TreeMap<>();
-        event.shares()
-                .forEach(each ->
-                        byWriter.computeIfAbsent(each.writerId(), none -> new HashSet<>())
-                                .add(each.share()));
-        byWriter.forEach((id, shares) ->
-                draft.table()
-                        .writers()
-                        .find(id)
-                        .ifPresent(writer -> draft.put(id, writer.without(shares::contains))));
+        for (WriterTransactionPart each : event.shares()) {
+            byWriter.computeIfAbsent(each.writerId(), none -> new HashSet<>()).add(each.share());
+        }
+        for (var marked : byWriter.entrySet()) {
+            Optional<WriterEntry> writer = draft.table().writers().find(marked.getKey());
+            if (writer.isPresent()) {
+                draft.put(marked.getKey(), writer.get().without(marked.getValue()::contains));
+            }
+        }
     }
 
     /** Drops the shares in topics that the controllers have confirmed as deleted (G10). */
     public static void dropDeleted(CoordinatorResultBuilder draft, MetadataImage confirmed) {
         Predicate<PartitionId> isDeleted =
                 partition -> confirmed.topic(partition.topicId()).isEmpty();
-        draft.table()
-                .writers()
-                .all()
-                .forEach((id, writer) ->
-                        draft.put(
-                                id,
-                                writer.without(share -> isDeleted.test(share.partition()))
-                                        .withoutOwed(each ->
-                                                each instanceof KafkaTransaction.InPartition in
-                                                        && isDeleted.test(in.partition()))));
+        Predicate<KafkaTransaction.Participant> isInDeleted =
+                each ->
+                        each instanceof KafkaTransaction.InPartition in
+                                && isDeleted.test(in.partition());
+        for (var each : draft.table().writers().all().entrySet()) {
+            WriterEntry left = each.getValue().without(share -> isDeleted.test(share.partition()));
+            draft.put(each.getKey(), left.withoutOwed(isInDeleted));
+        }
     }
 }

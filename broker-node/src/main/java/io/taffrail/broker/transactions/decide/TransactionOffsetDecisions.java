@@ -23,9 +23,13 @@ import java.util.OptionalLong;
  * Checks and stores the positions that a transaction commits for its consumer group (T6). Each must
  * come from a client that may commit it, and must continue the stored position. All are checked
  * before the first is stored.
+ *
+ * <p>For example, a transaction holds the output for the input from offset 100 up to 120. It
+ * commits if the group is at 100. If the group is at 110, another transaction has already produced
+ * the output for ten of these records, so this one is aborted. A plain commit would accept 120,
+ * because it is later.
  */
 final class TransactionOffsetDecisions {
-
     private TransactionOffsetDecisions() {}
 
     /** Returns why the transaction must be aborted. */
@@ -35,33 +39,47 @@ final class TransactionOffsetDecisions {
         for (TransactionOffset move : event.moves()) {
             GroupPartitionPosition to = move.to();
             Optional<LogFailure> refusal =
-                    GroupLeaseDecisions.refusal(draft, event.groupId(), LogError.GROUP_NOT_EMPTY)
-                            .or(() ->
-                                    OffsetCommitDecisions.refusalOfSender(
-                                            draft, event.groupId(), to, event.principal()));
+                    GroupLeaseDecisions.refusal(draft, event.groupId(), LogError.GROUP_NOT_EMPTY);
+            if (refusal.isEmpty()) {
+                refusal =
+                        OffsetCommitDecisions.refusalOfSender(
+                                draft, event.groupId(), to, event.principal());
+            }
             if (refusal.isPresent()) {
                 return refusal;
             }
-            Optional<Long> stored =
-                    Optional.ofNullable(moved.put(to.partition(), to.position().offset()))
-                            .or(() ->
-                                    claim(draft, event, to)
-                                            .filter(GroupPartitionEntry::hasPosition)
-                                            .map(claim -> claim.position().offset()));
-            if (stored.isPresent() && !move.continues(stored.get())) {
-                return Optional.of(
-                        LogFailure.of(
-                                        LogError.TRANSACTION_ABORTED,
-                                        "expected the group at offset %d of %s-%d, found it at %d"
-                                                .formatted(
-                                                        move.fromOffset(),
-                                                        to.topic(),
-                                                        to.partition().partition(),
-                                                        stored.get()))
-                                .with("cause", "POSITION_MOVED"));
+            // A second move in one partition must continue the first, which is not stored yet.
+            Long earlier = moved.put(to.partition(), to.position().offset());
+            OptionalLong stored =
+                    earlier != null ? OptionalLong.of(earlier) : storedOffset(draft, event, to);
+            if (stored.isPresent() && !move.continues(stored.getAsLong())) {
+                return Optional.of(positionMoved(move, stored.getAsLong()));
             }
         }
         return Optional.empty();
+    }
+
+    private static OptionalLong storedOffset(
+            CoordinatorResultBuilder draft,
+            CoordinatorEvent.Transact event,
+            GroupPartitionPosition progress) {
+        Optional<GroupPartitionEntry> claim = claim(draft, event, progress);
+        return claim.isPresent() && claim.get().hasPosition()
+                ? OptionalLong.of(claim.get().position().offset())
+                : OptionalLong.empty();
+    }
+
+    private static LogFailure positionMoved(TransactionOffset move, long storedOffset) {
+        GroupPartitionPosition to = move.to();
+        return LogFailure.of(
+                        LogError.TRANSACTION_ABORTED,
+                        "expected the group at offset %d of %s-%d, found it at %d"
+                                .formatted(
+                                        move.fromOffset(),
+                                        to.topic(),
+                                        to.partition().partition(),
+                                        storedOffset))
+                .with("cause", "POSITION_MOVED");
     }
 
     /** Returns the bytes that the positions add to the table. */

@@ -20,6 +20,11 @@ import java.util.function.BiPredicate;
 /**
  * Decides which process may take the name of a transactional producer (writer), and which one is
  * fenced (T2). A name has one holder at a time, like a transactional id in Kafka.
+ *
+ * <p>For example, process P has writer 1 and stalls. Its replacement Q opens writer 2 under the
+ * same name, which closes writer 1. P wakes up and reopens with {@code replaces} = 1. The name now
+ * belongs to writer 2, so P is fenced. Without that field, P would look like a new process and
+ * fence Q.
  */
 public final class WriterFencingDecisions {
     /** Causes of a close after which any principal may take the name. All others are aborts. */
@@ -39,15 +44,16 @@ public final class WriterFencingDecisions {
         WriterTable writers = draft.table().writers();
         Optional<Long> holderId = writers.named(terms.groupId(), terms.name());
         if (holderId.isEmpty()) {
-            // Kafka's clients expect a new writer in the place of a forgotten one.
-            return !event.isStaged()
-                            && terms.replaces() != 0
-                            && writers.find(terms.replaces()).filter(WriterEntry::isOpen).isEmpty()
-                    ? fenced(
-                            draft,
-                            terms,
-                            "the writer's name was forgotten, so another instance may have used it: restart this one")
-                    : Optional.empty();
+            // The name was forgotten (T9), so a process that reopens cannot know who has used it
+            // since. Kafka's clients are exempt, because they expect a new writer in that case.
+            boolean reopens = !event.isStaged() && terms.replaces() != 0;
+            if (reopens && writers.find(terms.replaces()).filter(WriterEntry::isOpen).isEmpty()) {
+                return fenced(
+                        draft,
+                        terms,
+                        "the writer's name was forgotten, so another instance may have used it: restart this one");
+            }
+            return Optional.empty();
         }
         WriterEntry holder = writers.find(holderId.get()).orElseThrow();
         if (isRepeated(terms, holder.terms())) {
@@ -64,7 +70,8 @@ public final class WriterFencingDecisions {
 
     /**
      * Returns the close that must precede a call, if the name is held for another principal that
-     * cannot come back, such as a deleted user.
+     * cannot come back, such as a deleted user. This is decided from the present users and rules at
+     * each call, so the deletion of a user cannot be missed.
      *
      * @param canUse says whether a principal can still sign in, and would then have a permission
      */
@@ -73,17 +80,21 @@ public final class WriterFencingDecisions {
             CoordinatorEvent.OpenWriter event,
             BiPredicate<String, Permission> canUse) {
         WriterOptions terms = event.terms();
-        return writers.named(terms.groupId(), terms.name())
-                .filter(id -> {
-                    WriterEntry holder = writers.find(id).orElseThrow();
-                    Operation needed =
-                            holder.stage().isPresent() ? Operation.WRITE : Operation.READ;
-                    return isForeign(holder, event)
-                            && !canUse.test(
-                                    holder.terms().principal().orElseThrow(),
-                                    Permission.onGroup(needed, terms.groupId()));
-                })
-                .map(id -> new CoordinatorEvent.CloseWriter(terms.groupId(), id, "OPERATOR"));
+        Optional<Long> holderId = writers.named(terms.groupId(), terms.name());
+        if (holderId.isEmpty()) {
+            return Optional.empty();
+        }
+        WriterEntry holder = writers.find(holderId.get()).orElseThrow();
+        if (!isForeign(holder, event)) {
+            return Optional.empty();
+        }
+        Operation needed = holder.stage().isPresent() ? Operation.WRITE : Operation.READ;
+        Permission permission = Permission.onGroup(needed, terms.groupId());
+        if (canUse.test(holder.terms().principal().orElseThrow(), permission)) {
+            return Optional.empty();
+        }
+        return Optional.of(
+                new CoordinatorEvent.CloseWriter(terms.groupId(), holderId.get(), "OPERATOR"));
     }
 
     /** Returns whether the caller may take the holder's name only once it is free. */
@@ -143,7 +154,8 @@ public final class WriterFencingDecisions {
     private static Optional<CoordinatorReply> fenced(
             CoordinatorResultBuilder draft, WriterOptions terms, String why) {
         if (terms.replaces() != 0 && draft.table().writers().find(terms.replaces()).isEmpty()) {
-            // A former coordinator, which lacks the newer writers, cannot commit this.
+            // A deposed coordinator lacks the newer writers, and must not fence their process. The
+            // answer waits for this tombstone, which only the real coordinator can commit.
             draft.forgetWriter(terms.replaces());
         }
         return Optional.of(

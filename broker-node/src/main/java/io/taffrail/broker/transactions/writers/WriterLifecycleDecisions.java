@@ -28,6 +28,7 @@ public final class WriterLifecycleDecisions {
 
     private WriterLifecycleDecisions() {}
 
+    /** Opens a writer, and closes the one that it replaces and the last holder of its name (T2). */
     public static CoordinatorReply open(
             CoordinatorResultBuilder draft, CoordinatorEvent.OpenWriter event) {
         WriterOptions terms = event.terms();
@@ -55,21 +56,21 @@ public final class WriterLifecycleDecisions {
         WriterEntry plain = WriterEntry.opened(terms, draft.now().wallMs());
         WriterEntry opened =
                 event.isStaged() ? plain.at(KafkaTransaction.NEW, plain.usedTimeMs()) : plain;
-        Optional<LogFailure> refusal =
-                GroupRefusals.unusable(draft, terms.groupId())
-                        .or(() -> WriterMemoryDecisions.make(draft, opened));
-
+        Optional<LogFailure> refusal = GroupRefusals.unusable(draft, terms.groupId());
+        if (refusal.isEmpty()) {
+            refusal = WriterMemoryDecisions.make(draft, opened);
+        }
         if (refusal.isPresent()) {
             return new CoordinatorReply.Refused(refusal.get());
         }
         if (draft.table().writers().find(terms.groupId(), terms.replaces()).isPresent()) {
             close(draft, terms.replaces(), "REPLACED");
         }
-        draft.table()
-                .writers()
-                .named(terms.groupId(), terms.name())
-                .ifPresent(
-                        holder -> draft.put(holder, replaced(entry(draft, holder), draft.now())));
+        // Look the holder up again, because making room may have forgotten it.
+        Optional<Long> holder = draft.table().writers().named(terms.groupId(), terms.name());
+        if (holder.isPresent()) {
+            draft.put(holder.get(), replaced(entry(draft, holder.get()), draft.now()));
+        }
         draft.put(event.writerId(), opened);
         return event.isStaged() && holderId != 0
                 ? new CoordinatorReply.Succeeded()
@@ -77,8 +78,8 @@ public final class WriterLifecycleDecisions {
     }
 
     /**
-     * A staged writer that was closed before gets this cause too, so that its client gives up
-     * (K15).
+     * Returns the former holder of a name, closed and without it. The writer of a Kafka client gets
+     * the cause REPLACED even if it was closed before, so that its client gives up (K15).
      */
     private static WriterEntry replaced(WriterEntry holder, DecisionTime now) {
         WriterEntry closed = holder.closed("REPLACED", now.wallMs()).withoutName();
@@ -121,8 +122,8 @@ public final class WriterLifecycleDecisions {
     public static void deleteOfGroup(CoordinatorResultBuilder draft, String groupId) {
         for (long id : draft.table().writers().ofGroup(groupId)) {
             if (entry(draft, id).stage().isPresent()) {
-                continue; // in Kafka, a transactional id has nothing to do with the group of that
-                // name
+                // In Kafka, a transactional id has nothing to do with the group of that name.
+                continue;
             }
             if (entry(draft, id).mayBeForgotten()) {
                 draft.forgetWriter(id);
@@ -136,7 +137,8 @@ public final class WriterLifecycleDecisions {
     public static CoordinatorReply unknown(
             CoordinatorResultBuilder draft, String groupId, long writerId) {
         if (draft.table().writers().find(writerId).isEmpty()) {
-            draft.forgetWriter(writerId); // a former coordinator cannot commit this
+            // The answer waits for this tombstone, so a deposed coordinator never gives it.
+            draft.forgetWriter(writerId);
         }
         return new CoordinatorReply.Refused(
                 LogFailure.of(
@@ -156,7 +158,10 @@ public final class WriterLifecycleDecisions {
                 idle++;
             } else if (writer.stage().filter(KafkaTransaction::isOpen).isPresent()
                     && unusedMs > writer.terms().timeoutMs()) {
-                close(draft, each.getKey(), "TIMEOUT"); // it may have no share that inquires
+                close(
+                        draft,
+                        each.getKey(),
+                        "TIMEOUT"); // it may have no partition whose leader asks
             } else if (writer.mayBeForgotten()
                     && writer.terms().name().isEmpty()
                     && unusedMs > FORGET_AFTER_MS) {
