@@ -43,8 +43,8 @@ import org.slf4j.LoggerFactory;
  * Read of a client, or of this broker. Reads the replica that {@link ReplicaChooser} names, and
  * answers once. Its tasks run on the readers, one at a time.
  *
- * <p>It is not a Fetch slot with one response, because a slot needs a stream with its thread, ticks
- * and links to other brokers. Queues read again and again, and would set these up each time.
+ * <p>It is not a Fetch slot with one response, because a slot with its stream takes up to twice the
+ * CPU time for a few records, and queues would pay that for each refill.
  */
 final class ReadCall implements LocalRead.Call, FollowerRead.Owner {
     private static final Logger LOG = LoggerFactory.getLogger(ReadCall.class);
