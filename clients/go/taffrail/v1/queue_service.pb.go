@@ -1784,6 +1784,8 @@ type QueueReset struct {
 	DroppedCount      int32                  `protobuf:"varint,4,opt,name=dropped_count,json=droppedCount,proto3" json:"dropped_count,omitempty"`
 	SkippedCount      *int64                 `protobuf:"varint,5,opt,name=skipped_count,json=skippedCount,proto3,oneof" json:"skipped_count,omitempty"`
 	SkippedCountExact bool                   `protobuf:"varint,6,opt,name=skipped_count_exact,json=skippedCountExact,proto3" json:"skipped_count_exact,omitempty"`
+	RepeatedCount     *int64                 `protobuf:"varint,7,opt,name=repeated_count,json=repeatedCount,proto3,oneof" json:"repeated_count,omitempty"`
+	LeftOutCount      int64                  `protobuf:"varint,8,opt,name=left_out_count,json=leftOutCount,proto3" json:"left_out_count,omitempty"`
 	unknownFields     protoimpl.UnknownFields
 	sizeCache         protoimpl.SizeCache
 }
@@ -1858,6 +1860,20 @@ func (x *QueueReset) GetSkippedCountExact() bool {
 		return x.SkippedCountExact
 	}
 	return false
+}
+
+func (x *QueueReset) GetRepeatedCount() int64 {
+	if x != nil && x.RepeatedCount != nil {
+		return *x.RepeatedCount
+	}
+	return 0
+}
+
+func (x *QueueReset) GetLeftOutCount() int64 {
+	if x != nil {
+		return x.LeftOutCount
+	}
+	return 0
 }
 
 type DeleteQueueRequest struct {
@@ -2700,7 +2716,7 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\x12ResetQueueResponse\x127\n" +
 	"\n" +
 	"partitions\x18\x01 \x03(\v2\x17.taffrail.v1.QueueResetR\n" +
-	"partitions\"\xfc\x01\n" +
+	"partitions\"\xe1\x02\n" +
 	"\n" +
 	"QueueReset\x12\x1c\n" +
 	"\tpartition\x18\x01 \x01(\x05R\tpartition\x12'\n" +
@@ -2708,8 +2724,11 @@ const file_taffrail_v1_queue_service_proto_rawDesc = "" +
 	"\x06offset\x18\x03 \x01(\x03R\x06offset\x12#\n" +
 	"\rdropped_count\x18\x04 \x01(\x05R\fdroppedCount\x12(\n" +
 	"\rskipped_count\x18\x05 \x01(\x03H\x00R\fskippedCount\x88\x01\x01\x12.\n" +
-	"\x13skipped_count_exact\x18\x06 \x01(\bR\x11skippedCountExactB\x10\n" +
-	"\x0e_skipped_count\"O\n" +
+	"\x13skipped_count_exact\x18\x06 \x01(\bR\x11skippedCountExact\x12*\n" +
+	"\x0erepeated_count\x18\a \x01(\x03H\x01R\rrepeatedCount\x88\x01\x01\x12$\n" +
+	"\x0eleft_out_count\x18\b \x01(\x03R\fleftOutCountB\x10\n" +
+	"\x0e_skipped_countB\x11\n" +
+	"\x0f_repeated_count\"O\n" +
 	"\x12DeleteQueueRequest\x12\x14\n" +
 	"\x05queue\x18\x01 \x01(\tR\x05queue\x12#\n" +
 	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\x15\n" +

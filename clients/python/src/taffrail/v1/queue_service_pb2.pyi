@@ -349,20 +349,24 @@ class ResetQueueResponse(_message.Message):
     def __init__(self, partitions: _Optional[_Iterable[_Union[QueueReset, _Mapping]]] = ...) -> None: ...
 
 class QueueReset(_message.Message):
-    __slots__ = ("partition", "previous_offset", "offset", "dropped_count", "skipped_count", "skipped_count_exact")
+    __slots__ = ("partition", "previous_offset", "offset", "dropped_count", "skipped_count", "skipped_count_exact", "repeated_count", "left_out_count")
     PARTITION_FIELD_NUMBER: _ClassVar[int]
     PREVIOUS_OFFSET_FIELD_NUMBER: _ClassVar[int]
     OFFSET_FIELD_NUMBER: _ClassVar[int]
     DROPPED_COUNT_FIELD_NUMBER: _ClassVar[int]
     SKIPPED_COUNT_FIELD_NUMBER: _ClassVar[int]
     SKIPPED_COUNT_EXACT_FIELD_NUMBER: _ClassVar[int]
+    REPEATED_COUNT_FIELD_NUMBER: _ClassVar[int]
+    LEFT_OUT_COUNT_FIELD_NUMBER: _ClassVar[int]
     partition: int
     previous_offset: int
     offset: int
     dropped_count: int
     skipped_count: int
     skipped_count_exact: bool
-    def __init__(self, partition: _Optional[int] = ..., previous_offset: _Optional[int] = ..., offset: _Optional[int] = ..., dropped_count: _Optional[int] = ..., skipped_count: _Optional[int] = ..., skipped_count_exact: _Optional[bool] = ...) -> None: ...
+    repeated_count: int
+    left_out_count: int
+    def __init__(self, partition: _Optional[int] = ..., previous_offset: _Optional[int] = ..., offset: _Optional[int] = ..., dropped_count: _Optional[int] = ..., skipped_count: _Optional[int] = ..., skipped_count_exact: _Optional[bool] = ..., repeated_count: _Optional[int] = ..., left_out_count: _Optional[int] = ...) -> None: ...
 
 class DeleteQueueRequest(_message.Message):
     __slots__ = ("queue", "validate_only")

@@ -33,6 +33,11 @@ public final class DiskReserve {
     private static final int SHORT_PARTS = 10;
     private static final long MOST_SHORT_BYTES = 10L << 30;
 
+    // Coordinators may borrow one of so many parts of the reserve, which counts as used up when
+    // less than one of the smaller parts is left
+    private static final int COORDINATOR_PARTS = 8;
+    private static final int LAST_PARTS = 128;
+
     private final FileSystem files;
     private final Path directory;
     private final Clock clock;
@@ -42,6 +47,7 @@ public final class DiskReserve {
     private long roomBytes = Long.MAX_VALUE; // free bytes above the reserve
     private long shortBytes;
     private volatile boolean isShort;
+    private volatile boolean isFullForCoordinators;
     private boolean asked;
     private boolean unanswered;
     private long refusedBytes; // size of the last rejected append; 0 once it would fit
@@ -66,13 +72,27 @@ public final class DiskReserve {
      *     reserve, because finishing or dropping jobs is what lets retention free the disk (H2)
      */
     synchronized boolean take(long bytes, boolean isOfCoordinator) {
-        if (bytes - (isOfCoordinator ? reserveBytes / 8 : 0) > roomBytes()) {
+        if (bytes - (isOfCoordinator ? reserveBytes / COORDINATOR_PARTS : 0) > roomBytes()) {
             refusedBytes = bytes;
             return false;
         }
         roomBytes -= bytes;
-        isShort = roomBytes < shortBytes;
+        publish();
         return true;
+    }
+
+    private void publish() {
+        isShort = roomBytes < shortBytes;
+        isFullForCoordinators =
+                roomBytes < reserveBytes / LAST_PARTS - reserveBytes / COORDINATOR_PARTS;
+    }
+
+    /**
+     * Returns whether the logs of coordinators had next to no room at the last look or append.
+     * Never blocks.
+     */
+    public boolean isFullForCoordinators() {
+        return isFullForCoordinators;
     }
 
     /**
@@ -164,7 +184,7 @@ public final class DiskReserve {
             roomBytes = files.usableBytes(directory) - reserveBytes;
             refusedBytes = refusedBytes <= roomBytes ? 0 : refusedBytes;
             shortBytes = Math.min(MOST_SHORT_BYTES, files.totalBytes(directory) / SHORT_PARTS);
-            isShort = roomBytes < shortBytes;
+            publish();
             unanswered = false;
         } catch (IOException e) {
             if (!unanswered) {

@@ -23,6 +23,7 @@ import io.taffrail.model.RefusedException;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.TopicPartition;
 import io.taffrail.model.group.GroupIds;
+import java.time.Duration;
 import java.util.List;
 import java.util.UUID;
 
@@ -326,6 +327,16 @@ public final class GroupRequestChecks {
             throws RefusedException {
         if (!allowed) {
             throw new RefusedException(LogFailure.invalidArgument(field, message));
+        }
+    }
+
+    /** Refuses a reset to a time that is further ahead than the difference of clocks explains. */
+    public static void checkPast(StartPosition to, String field, long wallMs)
+            throws RefusedException {
+        if (to.getTimestampMs() > wallMs + Duration.ofMinutes(1).toMillis()) {
+            throw RefusedException.invalidArgument(
+                    field + ".timestamp_ms",
+                    "is in the future. To skip all records, reset to latest");
         }
     }
 }

@@ -179,7 +179,8 @@ final class BrokerServices implements AutoCloseable {
                         links.clock().forAppends(),
                         setting.environment().machine()::newId,
                         facts().largestBatchBytes(),
-                        config.limits().queueBytes()));
+                        config.limits().queueBytes(),
+                        held.reserve()::isFullForCoordinators));
     }
 
     private NodeFacts facts() {

@@ -76,6 +76,13 @@ final class QueueResetCommand implements Callable<Integer> {
         QueueDescription before = connection.ask(admin -> admin.describeQueue(queue));
         List<AdminReply<QueueReset>> plan = reset(/* validateOnly= */ true);
         List<String> losses = QueueLossWarnings.ofReset(before, AdminReply.values(plan));
+        long leftOut = AdminReply.values(plan).stream().mapToLong(QueueReset::leftOut).sum();
+        if (leftOut > 0) {
+            streams.err()
+                    .println(
+                            "jobs that do not run again, because they were cancelled or have died: "
+                                    + leftOut);
+        }
         if (dryRun) {
             losses.forEach(streams.err()::println);
             show(plan);

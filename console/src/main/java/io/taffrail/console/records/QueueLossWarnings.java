@@ -102,7 +102,7 @@ public final class QueueLossWarnings {
                 passed.put(partition, new PartitionOffsetRange(partition, 0, each.offset()));
             }
             dropped += each.skipped();
-            repeated += Math.max(0, each.previousOffset() - each.offset());
+            repeated += each.repeated();
         }
         for (QueueDescription.Partition each : queue.partitions()) {
             dropped += openAmong(passed, each);

@@ -91,7 +91,7 @@ final class GroupResets {
                 .thenCompose(targets -> apply(request, targets));
     }
 
-    private static void check(ResetGroupOffsetsRequest request) throws RefusedException {
+    private void check(ResetGroupOffsetsRequest request) throws RefusedException {
         GroupRequestChecks.checkGroupId(request.getGroupId(), "group_id");
         if (!request.getTopic().isEmpty()) {
             GroupRequestChecks.checkTopic(request.getTopic(), "topic");
@@ -103,7 +103,10 @@ final class GroupResets {
                     "partitions", "only " + MAX_PARTITIONS + " are allowed");
         }
         switch (request.getTargetCase()) {
-            case TO -> GroupRequestChecks.check(request.getTo(), "to");
+            case TO -> {
+                GroupRequestChecks.check(request.getTo(), "to");
+                GroupRequestChecks.checkPast(request.getTo(), "to", clock.wallMs());
+            }
             case AGO_MS -> {
                 if (request.getAgoMs() < 0) {
                     throw RefusedException.invalidArgument("ago_ms", "must not be negative");
@@ -138,8 +141,8 @@ final class GroupResets {
     }
 
     /** Returns all partitions that the group has, from all pages of its description. */
-    private CompletableFuture<Map<PartitionId, GroupPosition>> stored(
-            String groupId, String pageToken, Map<PartitionId, GroupPosition> before) {
+    private CompletableFuture<Map<PartitionId, GroupPartition>> stored(
+            String groupId, String pageToken, Map<PartitionId, GroupPartition> before) {
         AskCoordinatorRequest describe =
                 AskCoordinatorRequest.newBuilder()
                         .addVisible(AccessTranslator.toProto(NamePattern.ALL))
@@ -159,14 +162,13 @@ final class GroupResets {
                 });
     }
 
-    private static void add(DescribeGroupResponse page, Map<PartitionId, GroupPosition> to) {
+    private static void add(DescribeGroupResponse page, Map<PartitionId, GroupPartition> to) {
         for (GroupPartition partition : page.getPartitionsList()) {
-            GroupPosition position = partition.getPosition();
-            to.put(GroupTranslator.toModel(position).partition(), position);
+            to.put(GroupTranslator.toModel(partition.getPosition()).partition(), partition);
         }
     }
 
-    private static Map<TopicId, List<Integer>> byTopic(Map<PartitionId, GroupPosition> stored) {
+    private static Map<TopicId, List<Integer>> byTopic(Map<PartitionId, GroupPartition> stored) {
         Map<TopicId, List<Integer>> byTopic = new HashMap<>();
         stored.keySet()
                 .forEach(partition ->
@@ -248,13 +250,20 @@ final class GroupResets {
                 .exceptionallyCompose(GroupResets::noneIfUnknown)
                 .thenCompose(stored -> nextToRead(Maps.filterKeys(stored, targets::containsKey)))
                 .thenApply(next -> {
+                    if (movesOnlyForward(next, targets)) {
+                        throw StatusTranslator.toException(
+                                LogFailure.of(
+                                        LogError.INVALID_CONFIG,
+                                        "group %s has not reached that time, and a time never moves it forward. To skip the older records, stop its consumers, reset it to latest, and then to the time"
+                                                .formatted(request.getGroupId())));
+                    }
                     next.forEach((partition, own) ->
                             targets.merge(partition, own, GroupResets::earlier));
                     return targets;
                 });
     }
 
-    private static CompletableFuture<Map<PartitionId, GroupPosition>> noneIfUnknown(
+    private static CompletableFuture<Map<PartitionId, GroupPartition>> noneIfUnknown(
             Throwable thrown) {
         return StatusTranslator.fromException(thrown)
                         .filter(failure -> failure.error() == LogError.UNKNOWN_GROUP)
@@ -263,20 +272,42 @@ final class GroupResets {
                 : CompletableFuture.failedFuture(thrown);
     }
 
-    /** Returns the group's positions, and the log start where it has none, as for its lag (G9). */
+    /**
+     * Returns where the group would read next. Without a position that is known only in a partition
+     * that was added later (G7): elsewhere a Kafka consumer may have started at the end.
+     */
     private CompletableFuture<Map<PartitionId, Found>> nextToRead(
-            Map<PartitionId, GroupPosition> stored) {
+            Map<PartitionId, GroupPartition> stored) {
         return findAll(
-                        byTopic(Maps.filterValues(stored, each -> !each.hasPosition())),
+                        byTopic(Maps.filterValues(stored, GroupPartition::getAddedLater)),
                         (topicId, partitions) ->
                                 offsets.find(topicId, partitions, GroupStart.EARLIEST))
                 .thenApply(next -> {
-                    stored.forEach((partition, each) ->
-                            next.putIfAbsent(
+                    stored.forEach((partition, each) -> {
+                        GroupPosition own = each.getPosition();
+                        if (own.hasPosition()) {
+                            next.put(
                                     partition,
-                                    new Found.At(PositionTranslator.toModel(each.getPosition()))));
+                                    new Found.At(PositionTranslator.toModel(own.getPosition())));
+                        }
+                    });
                     return next;
                 });
+    }
+
+    /** Returns whether a target is ahead of the group, and none is behind it or unknown. */
+    private static boolean movesOnlyForward(
+            Map<PartitionId, Found> next, Map<PartitionId, Found> targets) {
+        boolean isAnyAhead = false;
+        for (Map.Entry<PartitionId, Found> each : next.entrySet()) {
+            if (!(each.getValue() instanceof Found.At own)
+                    || !(targets.get(each.getKey()) instanceof Found.At target)
+                    || target.position().offset() < own.position().offset()) {
+                return false;
+            }
+            isAnyAhead |= target.position().offset() > own.position().offset();
+        }
+        return isAnyAhead;
     }
 
     /** Returns the lower position, or the failure if one is unknown. */

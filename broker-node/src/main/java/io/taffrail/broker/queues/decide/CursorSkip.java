@@ -8,8 +8,8 @@ package io.taffrail.broker.queues.decide;
  * @param leaderEpoch epoch of the record, or the highest one of a run
  * @param runLength number of finished offsets of a redrive that was ended or of a replay, or 0 for
  *     a single record
- * @param dueMs if not 0, the record is skipped only until this time, to which a deleted queue had
- *     postponed it
+ * @param dueMs if not 0, the record is skipped only until this time, to which it was postponed
+ *     before a replay or the queue's deletion
  */
 public record CursorSkip(int leaderEpoch, long runLength, long dueMs) {
     /** Creates a skip for good. */

@@ -67,7 +67,7 @@ final class CursorSkips {
                 .filter(skip -> offset < endOf(skip) && skip.getValue().dueMs() == 0);
     }
 
-    /** Returns the time until which a deleted queue had postponed a record, or 0. */
+    /** Returns the time until which a record is postponed, or 0. */
     long dueMs(long offset, int epoch) {
         CursorSkip skip = skips.isEmpty() ? null : skips.get(offset);
         return skip != null && skip.appliesTo(epoch) ? skip.dueMs() : 0;
@@ -93,8 +93,13 @@ final class CursorSkips {
     }
 
     void add(long offset, int epoch) {
+        add(offset, new CursorSkip(epoch, 0));
+    }
+
+    /** Adds the skip or the delay of a single record. */
+    void add(long offset, CursorSkip single) {
         revoke(offset);
-        put(offset, new CursorSkip(epoch, 0), added);
+        put(offset, single, added);
     }
 
     private void put(long offset, CursorSkip skip, Set<Long> changes) {

@@ -7,15 +7,16 @@ import com.google.common.collect.RangeSet;
 import com.google.common.collect.TreeRangeSet;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.util.Map;
 import java.util.Optional;
 
 /**
  * Makes a queue run the tasks of one partition again, from a position on (Q27). Unlike a reset, it
  * keeps the generation and never moves the cursor forward, so the unfinished tasks before the
- * position stay. Cancelled and dead tasks become skips, so they do not run again. The cursor cannot
- * simply ask the {@link TaskOutcomeHistory}, which knows no leader epochs and would let it pass a
- * new record at the offset of a cancelled one.
+ * position stay. Cancelled and dead tasks become skips, so they do not run again, and postponed
+ * ones keep their delays. The cursor cannot simply ask the {@link TaskOutcomeHistory}, which knows
+ * no leader epochs and would let it pass a new record at the offset of a cancelled one.
  */
 public final class QueueReplay {
     private final TaskTable table;
@@ -25,6 +26,7 @@ public final class QueueReplay {
     private final QueuePartitionState lane;
     private final LogPosition position;
     private final RangeSet<Long> cancelled = TreeRangeSet.create();
+    private long leftOut;
 
     QueueReplay(
             TaskTable table,
@@ -50,10 +52,13 @@ public final class QueueReplay {
                 (offset < lane.offset() || lane.skips.has(offset))
                         && !lane.open.containsKey(offset)
                         && lane.schedule.find(offset).isEmpty();
-        if (hasEnded
-                && runs() <= DeletedQueueCursors.MAX_RUNS
-                && (own == null || own.runLength() > 0)
-                && jobs.staysOutOfReplay(lane, offset)) {
+        if (!hasEnded
+                || runs() > DeletedQueueCursors.MAX_RUNS
+                || !jobs.staysOutOfReplay(lane, offset)) {
+            return;
+        }
+        leftOut++;
+        if (own == null || own.runLength() > 0) {
             cancelled.add(Range.closedOpen(offset, offset + 1));
         }
     }
@@ -75,8 +80,30 @@ public final class QueueReplay {
                                 "passing the cancelled jobs of this replay", "go back less far"));
     }
 
+    /** Returns the number of ended tasks from the position on that do not run again. */
+    public long leftOut() {
+        return leftOut;
+    }
+
+    /**
+     * Returns an upper bound of the tasks that run again. Some may lie ahead of the cursor, in the
+     * runs that a deleted queue has left (Q11).
+     */
+    public long repeated() {
+        RangeSet<Long> passed = TreeRangeSet.create();
+        passed.add(Range.closedOpen(0L, lane.offset()));
+        lane.skips
+                .all()
+                .forEach((from, skip) ->
+                        passed.add(Range.closedOpen(from, from + skip.runLength())));
+        passed.removeAll(cancelled);
+        return passed.subRangeSet(Range.atLeast(position.offset())).asRanges().stream()
+                .mapToLong(run -> run.upperEndpoint() - run.lowerEndpoint())
+                .sum();
+    }
+
     /** Must follow the creation of this object without another change of the queue. */
-    public void run() {
+    public void run(int featureLevel) {
         // The present runs may also have done jobs, of a deleted queue with this name (Q11).
         Map<Long, CursorSkip> runs =
                 Map.copyOf(Maps.filterValues(lane.skips.all(), skip -> skip.runLength() > 0));
@@ -86,6 +113,11 @@ public final class QueueReplay {
                         .reduce(
                                 lane.cursor().position().leaderEpoch().orElse(Integer.MAX_VALUE),
                                 Math::max);
+        // An older node would take a delay for a skip, and lose the task.
+        Map<Long, CursorSkip> delays =
+                featureLevel >= FeatureLevel.LEFT_DELAYS
+                        ? DeletedQueueCursors.delaysOf(lane, table.wallMs())
+                        : Map.of();
         inherited.beforeReset(lane);
         table.beforeReplay(lane);
         table.dropFrom(lane, position.offset());
@@ -93,6 +125,7 @@ public final class QueueReplay {
         cancelled
                 .asRanges()
                 .forEach(run -> lane.skips.addRun(run.lowerEndpoint(), run.upperEndpoint(), epoch));
+        Maps.filterKeys(delays, offset -> offset >= position.offset()).forEach(lane.skips::add);
         lane.rewind(
                 lane.cursor().generation(),
                 position.offset() <= lane.offset() ? position : lane.cursor().position());

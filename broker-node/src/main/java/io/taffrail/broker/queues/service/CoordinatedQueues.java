@@ -6,6 +6,8 @@ import io.taffrail.api.internal.v1.LeaveQueue;
 import io.taffrail.api.internal.v1.QueueRequest;
 import io.taffrail.api.internal.v1.QueueResponse;
 import io.taffrail.api.v1.DescribeQueueResponse;
+import io.taffrail.api.v1.PutMode;
+import io.taffrail.api.v1.TaskAction;
 import io.taffrail.broker.TimeLimit;
 import io.taffrail.broker.coordinator.CoordinatorLoop;
 import io.taffrail.broker.coordinator.QueueCoordinator;
@@ -46,6 +48,11 @@ import java.util.function.Predicate;
  * {@link QueueWriteRounds}.
  */
 final class CoordinatedQueues implements QueueCoordinator {
+    private static final LogFailure FILLED_MEANWHILE =
+            LogFailure.of(
+                    LogError.DISK_FULL,
+                    "the disk of the queue's coordinator is full. It had accepted this change, which may still take effect when there is room");
+
     private final CoordinatorLoop loop;
     private final QueueEnvironment environment;
     private final QueueWriteRounds rounds;
@@ -113,7 +120,9 @@ final class CoordinatedQueues implements QueueCoordinator {
                             .thenCompose(counted -> operate(request, isGroup));
             case DELETE, CONTROL -> operate(request, isGroup);
             case SCAN, JOBS ->
-                    change(name, () -> TaskStatusAnswers.answer(find(name).jobs(now()), request));
+                    command(
+                            request,
+                            () -> TaskStatusAnswers.answer(find(name).jobs(now()), request));
             case USE_OF_DEAD_TOPIC -> change(name, () -> useOf(request.getUseOfDeadTopic()));
             case REQUEST_NOT_SET ->
                     throw RefusedException.invalidArgument(
@@ -184,10 +193,53 @@ final class CoordinatedQueues implements QueueCoordinator {
         });
     }
 
+    /**
+     * Runs the request of an operator. A change cannot be taken back once it is in memory, so a
+     * full disk refuses it before.
+     */
+    private CompletableFuture<QueueResponse> command(QueueRequest request, Change change) {
+        return onThread(answer -> {
+            boolean writes = writes(request);
+            if (writes && environment.isDiskFull().getAsBoolean()) {
+                fail(
+                        answer,
+                        LogFailure.of(
+                                LogError.DISK_FULL,
+                                "the disk of the queue's coordinator is full, so nothing was changed"));
+                return;
+            }
+            QueueResponse response = change.apply();
+            touch(request.getQueue());
+            rounds.afterCommit(
+                    () -> answer.complete(response),
+                    why ->
+                            fail(
+                                    answer,
+                                    writes && why.error() == LogError.DISK_FULL
+                                            ? FILLED_MEANWHILE
+                                            : why));
+        });
+    }
+
+    /** Workers create their queue whenever they start, which writes nothing if it exists. */
+    private boolean writes(QueueRequest request) {
+        return !request.getValidateOnly()
+                && switch (request.getRequestCase()) {
+                    case SCAN, JOBS ->
+                            request.getJobs().getStepsList().stream()
+                                    .anyMatch(step ->
+                                            step.getAction() != TaskAction.TASK_ACTION_UNSPECIFIED);
+                    case PUT ->
+                            request.getPut().getMode() != PutMode.PUT_MODE_CREATE
+                                    || queues.find(request.getQueue()).isEmpty();
+                    default -> true;
+                };
+    }
+
     private CompletableFuture<QueueResponse> operate(
             QueueRequest request, Predicate<String> isGroup) {
-        return change(
-                request.getQueue(),
+        return command(
+                request,
                 () -> {
                     int level = environment.cluster().image().featureLevel();
                     QueueResponse response =

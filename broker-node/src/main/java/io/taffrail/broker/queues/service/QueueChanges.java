@@ -87,7 +87,7 @@ final class QueueChanges {
         if (request.hasPut()) {
             response.setPut(put(queues, request, isGroup, now));
         } else if (request.hasReset()) {
-            response.setReset(reset(find(queues, request.getQueue()), request));
+            response.setReset(reset(find(queues, request.getQueue()), request, featureLevel));
         } else if (request.hasRedrive()) {
             response.setRedrive(redrive(find(queues, request.getQueue()), request));
         } else if (request.hasControl()) {
@@ -186,33 +186,46 @@ final class QueueChanges {
                 .sum();
     }
 
-    private static ResetQueueResponse reset(TaskQueue queue, QueueRequest request)
+    private static ResetQueueResponse reset(TaskQueue queue, QueueRequest request, int featureLevel)
             throws RefusedException {
         ResetQueueResponse.Builder response = ResetQueueResponse.newBuilder();
         SortedMap<PartitionId, LogPosition> targets = toModel(request.getReset());
         List<Runnable> moves = new ArrayList<>();
         int runs = 0;
+        long repeated = 0;
+        boolean isAnyAhead = false;
         for (QueueStatistics.Partition before : partitions(queue, targets.keySet())) {
             LogPosition target = targets.get(before.id());
             long from = before.cursor().position().offset();
             boolean isReplay = request.getReplays();
             long to = isReplay ? Math.min(from, target.offset()) : target.offset();
-            response.addPartitions(
-                    QueueReset.newBuilder()
+            QueueReset.Builder result =
+                    response.addPartitionsBuilder()
                             .setPartition(before.id().partition())
                             .setPreviousOffset(from)
                             .setOffset(to)
                             .setSkippedCount(before.census().count(from, to))
                             .setSkippedCountExact(before.census().covers(from, to))
-                            .setDroppedCount(isReplay ? 0 : before.open()));
+                            .setRepeatedCount(0)
+                            .setDroppedCount(isReplay ? 0 : before.open());
             if (isReplay) {
                 QueueReplay replay = queue.replay(before.id(), target);
                 runs += replay.runs();
                 require(replay.refusal(runs));
-                moves.add(replay::run);
+                result.setRepeatedCount(replay.repeated()).setLeftOutCount(replay.leftOut());
+                repeated += replay.repeated();
+                isAnyAhead |= target.offset() > from;
+                moves.add(() -> replay.run(featureLevel));
             } else {
                 moves.add(() -> queue.reset(before.id(), target));
             }
+        }
+        if (request.getIsAtTime() && isAnyAhead && repeated == 0) {
+            throw new RefusedException(
+                    LogFailure.of(
+                            LogError.INVALID_CONFIG,
+                            "queue %s has no job to repeat since that time, and a time never moves it forward. To drop the older jobs, stop its workers, reset it to latest, and then to the time"
+                                    .formatted(request.getQueue())));
         }
         if (!request.getValidateOnly()) {
             moves.forEach(Runnable::run);

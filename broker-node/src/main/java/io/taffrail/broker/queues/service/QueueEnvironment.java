@@ -7,6 +7,7 @@ import io.taffrail.broker.state.metadata.ClusterView;
 import io.taffrail.model.Clock;
 import io.taffrail.model.config.TopicDefaults;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BooleanSupplier;
 
 /**
  * Holds the services that all coordinators of work queues on one broker share.
@@ -23,5 +24,6 @@ record QueueEnvironment(
         DeadLetterWriter deadLetters,
         LeaderQueries leaders,
         QueueReports reports,
+        BooleanSupplier isDiskFull,
         ScheduledExecutorService timer,
         Clock clock) {}

@@ -25,9 +25,11 @@ import io.taffrail.api.v1.ResetQueueResponse;
 import io.taffrail.api.v1.SettleRequest;
 import io.taffrail.api.v1.SettleResponse;
 import io.taffrail.api.v1.StartPosition;
+import io.taffrail.broker.coordinator.GroupRequestChecks;
 import io.taffrail.broker.security.CallRights;
 import io.taffrail.broker.transport.connection.ListPage;
 import io.taffrail.broker.transport.connection.MethodDefinitions;
+import io.taffrail.model.Clock;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.access.ResourceKind;
 import io.taffrail.model.cluster.TopicImage;
@@ -41,6 +43,7 @@ final class QueueMethods {
     private final TopicPositions topics;
     private final PutQueueMethod puts;
     private final TaskAdminCalls jobs;
+    private final Clock clock;
 
     /** Handler that may refuse its request at once. */
     private interface Handler<Q, R> {
@@ -48,7 +51,12 @@ final class QueueMethods {
     }
 
     QueueMethods(
-            QueueRouter router, TopicPositions topics, PutQueueMethod puts, TaskAdminCalls jobs) {
+            QueueRouter router,
+            TopicPositions topics,
+            PutQueueMethod puts,
+            TaskAdminCalls jobs,
+            Clock clock) {
+        this.clock = clock;
         this.jobs = jobs;
         this.router = router;
         this.topics = topics;
@@ -144,8 +152,10 @@ final class QueueMethods {
         QueueRequest.Builder question =
                 about(request.getQueue())
                         .setValidateOnly(request.getValidateOnly())
+                        .setIsAtTime(request.getTo().hasTimestampMs())
                         .setReplays(request.getTo().getAnchor() != Anchor.ANCHOR_LATEST);
         QueueRequestChecks.checkStart(request.getTo(), "to");
+        GroupRequestChecks.checkPast(request.getTo(), "to", clock.wallMs());
         return topicOf(request.getQueue(), QueueSettings::getTopic)
                 .thenCompose(topic -> topics.find(topic, request.getTo()))
                 .thenCompose(positions -> router.ask(question.setReset(positions).build()))

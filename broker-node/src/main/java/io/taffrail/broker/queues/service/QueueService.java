@@ -23,6 +23,7 @@ import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
@@ -44,6 +45,7 @@ public final class QueueService {
      * @param timer short tasks that do not block
      * @param largestBatchBytes maximum size of a batch that fits into a request
      * @param maxBytes limit for the memory of all queues
+     * @param isDiskFull tells without blocking whether the logs of coordinators have no room
      */
     public record Environment(
             ClusterView cluster,
@@ -57,7 +59,8 @@ public final class QueueService {
             Clock clock,
             Supplier<UUID> newId,
             int largestBatchBytes,
-            long maxBytes) {}
+            long maxBytes,
+            BooleanSupplier isDiskFull) {}
 
     public QueueService(Environment environment) {
         this.environment = environment;
@@ -82,6 +85,7 @@ public final class QueueService {
                         new LeaderQueries(
                                 cluster, environment.fetch()::listOffsets, environment.timer()),
                         new QueueReports(environment.maxBytes()),
+                        environment.isDiskFull(),
                         environment.timer(),
                         environment.clock());
     }
@@ -114,7 +118,8 @@ public final class QueueService {
                                         router,
                                         topics,
                                         new PutQueueMethod(router, routes, topics, environment),
-                                        new TaskAdminCalls(router, environment))
+                                        new TaskAdminCalls(router, environment),
+                                        environment.clock())
                                 .definitions());
         methods.add(
                 ServerMethodDefinition.create(

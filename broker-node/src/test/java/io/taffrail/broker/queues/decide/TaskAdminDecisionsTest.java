@@ -420,6 +420,51 @@ class TaskAdminDecisionsTest {
         worker.die();
     }
 
+    private QueueReplay replayFrom(long offset) {
+        return driver.queue().replay(driver.topic.id, new LogPosition(offset, OptionalInt.empty()));
+    }
+
+    @Test
+    void aPostponedJobWaitsThroughAReplayAndHoldsUpItsKey() {
+        driver = begin(true, 64 << 20);
+        postponeFirst(KEY, KEY, 0);
+
+        replayFrom(0).run(driver.featureLevel);
+        driver.run();
+        driver.failOver();
+        Client next = driver.join(5);
+        driver.pass(59_000);
+        assertThat(next.offsets()).containsExactly(2L);
+
+        driver.pass(1_000);
+        assertThat(next.offsets()).containsExactly(2L, 0L);
+    }
+
+    @Test
+    void aReplayStoresNoDelayWhileAnOlderNodeMightTakeItForAnEndedJob() {
+        postponeFirst(0);
+
+        replayFrom(0).run(FeatureLevel.LEFT_DELAYS - 1);
+
+        assertThat(driver.join(1).offsets()).containsExactly(0L);
+    }
+
+    @Test
+    void aReplayCountsTheEndedJobsAheadOfASuccessorsCursor() {
+        Client worker = driver.join(1);
+        schedule(1, 60_000);
+        driver.append(0, 0, 0);
+        IntStream.range(0, 3).forEach(_ -> worker.settle(DONE));
+        worker.die();
+        driver.append(0);
+        take(Action.CANCEL, driver.topic, 4);
+        createSuccessor(true);
+
+        assertThat(replayFrom(2).repeated()).isEqualTo(2);
+        assertThat(replayFrom(2).leftOut()).isOne();
+        assertThat(replayFrom(5).repeated()).isZero();
+    }
+
     @Test
     void aPostponedJobWaitsInEachSuccessorAndHoldsUpItsKey() {
         postponeFirst(KEY, KEY, 0);
@@ -483,7 +528,7 @@ class TaskAdminDecisionsTest {
         take(Action.CANCEL, driver.topic, 2);
         createSuccessor(true);
 
-        driver.queue().replay(driver.topic.id, new LogPosition(0, OptionalInt.empty())).run();
+        replayFrom(0).run(driver.featureLevel);
 
         assertThat(driver.join(5).offsets()).containsExactly(1L);
     }
@@ -497,7 +542,7 @@ class TaskAdminDecisionsTest {
         worker.die();
         createSuccessor(true);
 
-        driver.queue().replay(driver.topic.id, new LogPosition(3, OptionalInt.empty())).run();
+        replayFrom(3).run(driver.featureLevel);
         driver.run();
         driver.failOver();
         Client next = driver.join(5);
@@ -512,7 +557,7 @@ class TaskAdminDecisionsTest {
         driver.queue().reset(driver.topic.id, new LogPosition(2, OptionalInt.empty()));
         take(Action.CANCEL, driver.topic, 0);
 
-        driver.queue().replay(driver.topic.id, new LogPosition(0, OptionalInt.empty())).run();
+        replayFrom(0).run(driver.featureLevel);
 
         assertThat(driver.join(5).offsets()).containsExactly(1L);
     }
@@ -525,7 +570,7 @@ class TaskAdminDecisionsTest {
         schedule(1, HOUR_MS);
         worker.die();
 
-        driver.queue().replay(driver.topic.id, new LogPosition(0, OptionalInt.empty())).run();
+        replayFrom(0).run(driver.featureLevel);
         driver.queue().reset(driver.topic.id, new LogPosition(2, OptionalInt.empty()));
 
         assertThat(states(driver.topic)).containsExactly(State.DONE, State.DROPPED);
@@ -540,7 +585,7 @@ class TaskAdminDecisionsTest {
         worker.settle(new TaskAttemptOutcome.Reject("no"));
         take(Action.DISCARD, driver.deadTopic, 0);
 
-        driver.queue().replay(driver.topic.id, new LogPosition(0, OptionalInt.empty())).run();
+        replayFrom(0).run(driver.featureLevel);
         driver.run();
 
         assertThat(worker.offsets()).containsExactly(1L);
@@ -556,7 +601,7 @@ class TaskAdminDecisionsTest {
         take(Action.DISCARD, driver.deadTopic, 0);
         driver.queue().onLogStart(driver.deadTopic.id, 1);
 
-        driver.queue().replay(driver.topic.id, new LogPosition(0, OptionalInt.empty())).run();
+        replayFrom(0).run(driver.featureLevel);
         driver.run();
 
         assertThat(worker.offsets()).isEmpty();
@@ -698,7 +743,7 @@ class TaskAdminDecisionsTest {
         worker.settle(DONE);
         schedule(1, HOUR_MS);
 
-        driver.queue().replay(driver.topic.id, new LogPosition(1, OptionalInt.empty())).run();
+        replayFrom(1).run(driver.featureLevel);
         driver.run();
         driver.failOver();
 

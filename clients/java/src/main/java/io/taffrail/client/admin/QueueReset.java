@@ -8,6 +8,8 @@ package io.taffrail.client.admin;
  * @param dropped number of open tasks that are forgotten
  * @param skipped number of unread records that the queue passes over
  * @param skippedExact false if {@code skipped} is only an upper bound
+ * @param repeated upper bound of the jobs that run again
+ * @param leftOut number of cancelled, dead and discarded jobs that do not
  */
 public record QueueReset(
         int partition,
@@ -15,4 +17,25 @@ public record QueueReset(
         long offset,
         int dropped,
         long skipped,
-        boolean skippedExact) {}
+        boolean skippedExact,
+        long repeated,
+        long leftOut) {
+    /** Creates the result of a reset that repeats all jobs between its two offsets. */
+    public QueueReset(
+            int partition,
+            long previousOffset,
+            long offset,
+            int dropped,
+            long skipped,
+            boolean skippedExact) {
+        this(
+                partition,
+                previousOffset,
+                offset,
+                dropped,
+                skipped,
+                skippedExact,
+                Math.max(0, previousOffset - offset),
+                0);
+    }
+}

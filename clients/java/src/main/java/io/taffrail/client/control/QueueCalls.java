@@ -174,7 +174,11 @@ public final class QueueCalls {
                 each.getOffset(),
                 each.getDroppedCount(),
                 each.getSkippedCount(),
-                each.getSkippedCountExact());
+                each.getSkippedCountExact(),
+                each.hasRepeatedCount()
+                        ? each.getRepeatedCount()
+                        : Math.max(0, each.getPreviousOffset() - each.getOffset()),
+                each.getLeftOutCount());
     }
 
     public CompletableFuture<Void> delete(String queue) {

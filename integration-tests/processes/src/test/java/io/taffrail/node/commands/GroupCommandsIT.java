@@ -12,6 +12,7 @@ import io.taffrail.workload.Deadline;
 import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.List;
 import java.util.concurrent.FutureTask;
 import org.junit.jupiter.api.BeforeEach;
@@ -100,7 +101,7 @@ class GroupCommandsIT {
     }
 
     @Test
-    void resetToATimeSkipsNothingUnlessItCreatesTheGroup() throws Exception {
+    void resetToATimeSkipsNothingWhereTheGroupHasAPosition() throws Exception {
         run("topic create lagging --partitions 2");
         run("group reset lagging --topic lagging --to earliest");
         run("topic alter lagging --partitions 3");
@@ -112,10 +113,22 @@ class GroupCommandsIT {
         Deadline.await("all records are older", () -> System.currentTimeMillis() > sentMs + 1);
 
         for (String time : List.of("--to 1ms", "--by 1ms --topic lagging")) {
-            assertThat(run("group reset lagging " + time))
-                    .containsPattern("lagging +0 +0 +0\nlagging +1 +1 +1\nlagging +2 +0 +0\n");
+            assertThat(failure("group reset lagging " + time))
+                    .contains("has not reached that time", "reset it to latest");
         }
-        assertThat(run("group reset lagging --by 1h")).containsPattern("lagging +1 +1 +0\n");
+        assertThat(failure("group reset lagging --to @2100-01-01")).contains("in the future");
+
+        run("produce lagging --message c --partition 1");
+        run("group reset lagging --topic lagging --partition 1 --to 3");
+        String between = "--to @" + Instant.ofEpochMilli(sentMs + 1);
+        assertThat(run("group reset lagging " + between))
+                .containsPattern("lagging +0 +0 +0\nlagging +1 +3 +2\nlagging +2 +0 +0\n");
+        assertThat(run("group reset lagging --by 1h")).containsPattern("lagging +1 +2 +0\n");
+
+        run("group reset partly --topic lagging --partition 1 --to 3");
+        assertThat(run("group reset partly " + between))
+                .as("partitions without a commit")
+                .containsPattern("lagging +0 +0 +2\nlagging +1 +3 +2\nlagging +2 +0 +2\n");
         assertThat(run("group reset unborn --topic lagging --to 1ms"))
                 .containsPattern("lagging +0 +0 +2\n");
     }
@@ -130,6 +143,12 @@ class GroupCommandsIT {
         assertThat(warnings(reset)).contains("no group biling, so this has created it");
         assertThat(warnings(reset)).isEmpty();
         assertThat(warnings("group describe biling")).isEmpty();
+    }
+
+    private String failure(String command) throws IOException {
+        Taffrail.Outcome outcome = taffrail.runHere(command.split(" ", -1));
+        assertThat(outcome.exitCode()).isNotZero();
+        return outcome.err();
     }
 
     private String refusal(String command) throws IOException {

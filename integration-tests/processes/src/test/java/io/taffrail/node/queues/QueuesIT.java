@@ -451,7 +451,7 @@ class QueuesIT {
     }
 
     @Test
-    void aReplayFromATimeDropsNoJobOfAQueueThatLagsBehindIt() throws Exception {
+    void aReplayFromATimeThatTheQueueHasNotReachedIsRefused() throws Exception {
         create();
         send("a", "b");
         long sentMs = System.currentTimeMillis();
@@ -460,9 +460,15 @@ class QueuesIT {
         try (WorkCall worker = work(1)) {
             Task held = worker.next();
 
-            assertThat(await(client.admin().resetQueue(name, time)))
-                    .singleElement()
-                    .matches(each -> each.offset() == 1 && each.skipped() + each.dropped() == 0);
+            assertThatThrownBy(() -> await(client.admin().resetQueue(name, time)))
+                    .hasMessageContainingAll("no job to repeat", "reset it to latest");
+            assertThatThrownBy(() ->
+                            await(
+                                    client.admin()
+                                            .resetQueue(
+                                                    name,
+                                                    StartFrom.timestampMs(sentMs + 3_600_000))))
+                    .hasMessageContaining("in the future");
 
             assertThat(done(held).getRefusedCount()).isZero();
             assertThat(text(worker.next())).isEqualTo("b#1");

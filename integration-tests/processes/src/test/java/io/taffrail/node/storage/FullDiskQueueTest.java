@@ -42,7 +42,19 @@ class FullDiskQueueTest {
             assertThat(Duration.ofNanos(System.nanoTime() - startNanos))
                     .isLessThan(Duration.ofSeconds(10));
             assertThat(refused.err()).contains("is full", "taffrail topic trim");
+            assertThat(taffrail.runHere("queue", "pause", "mailer").err())
+                    .contains("nothing was changed");
             taffrail.runHere("topic", "trim", "mail", "--before", "latest", "--yes").requireDone();
+
+            disk.setCapacityBytes(2 * RESERVE_BYTES);
+            Deadline.await(
+                    "the broker writes again",
+                    () -> taffrail.runHere("cluster", "health").exitCode() == 0);
+            assertThat(
+                            taffrail.runHere("queue", "describe", "mailer", "-o", "json")
+                                    .requireDone()
+                                    .out())
+                    .doesNotContain("\"paused\":true");
         }
     }
 }

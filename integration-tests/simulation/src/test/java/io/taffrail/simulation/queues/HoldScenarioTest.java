@@ -362,8 +362,7 @@ final class HoldScenarioTest {
 
         assertThatThrownBy(() -> atOnce(queues().controlQueue(resume)))
                 .hasMessageContaining("is full");
-        assertThatThrownBy(() -> atOnce(queues().describeQueue(describe)))
-                .hasMessageContaining("is full");
+        atOnce(queues().describeQueue(describe)); // the refusal has left nothing to write
     }
 
     private void restartWithAQueueOnFullDisks(Consumer<SimBroker> fill) {
