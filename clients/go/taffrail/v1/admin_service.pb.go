@@ -2366,6 +2366,7 @@ type DeleteRecordsRequest struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Targets       []*DeleteRecordsTarget `protobuf:"bytes,1,rep,name=targets,proto3" json:"targets,omitempty"`
 	ValidateOnly  bool                   `protobuf:"varint,2,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	SkipBackup    bool                   `protobuf:"varint,3,opt,name=skip_backup,json=skipBackup,proto3" json:"skip_backup,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2410,6 +2411,13 @@ func (x *DeleteRecordsRequest) GetTargets() []*DeleteRecordsTarget {
 func (x *DeleteRecordsRequest) GetValidateOnly() bool {
 	if x != nil {
 		return x.ValidateOnly
+	}
+	return false
+}
+
+func (x *DeleteRecordsRequest) GetSkipBackup() bool {
+	if x != nil {
+		return x.SkipBackup
 	}
 	return false
 }
@@ -2469,6 +2477,7 @@ func (x *DeleteRecordsTarget) GetBeforeOffset() int64 {
 type DeleteRecordsResponse struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
 	Results       []*DeleteRecordsResult `protobuf:"bytes,1,rep,name=results,proto3" json:"results,omitempty"`
+	RecoveryPoint *RecoveryPoint         `protobuf:"bytes,2,opt,name=recovery_point,json=recoveryPoint,proto3" json:"recovery_point,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -2506,6 +2515,13 @@ func (*DeleteRecordsResponse) Descriptor() ([]byte, []int) {
 func (x *DeleteRecordsResponse) GetResults() []*DeleteRecordsResult {
 	if x != nil {
 		return x.Results
+	}
+	return nil
+}
+
+func (x *DeleteRecordsResponse) GetRecoveryPoint() *RecoveryPoint {
+	if x != nil {
+		return x.RecoveryPoint
 	}
 	return nil
 }
@@ -8537,16 +8553,19 @@ const file_taffrail_v1_admin_service_proto_rawDesc = "" +
 	"\fPartitionRef\x12\x14\n" +
 	"\x05topic\x18\x01 \x01(\tR\x05topic\x12\x1c\n" +
 	"\tpartition\x18\x02 \x01(\x05R\tpartition\x12\x19\n" +
-	"\btopic_id\x18\x03 \x01(\tR\atopicId\"w\n" +
+	"\btopic_id\x18\x03 \x01(\tR\atopicId\"\x98\x01\n" +
 	"\x14DeleteRecordsRequest\x12:\n" +
 	"\atargets\x18\x01 \x03(\v2 .taffrail.v1.DeleteRecordsTargetR\atargets\x12#\n" +
-	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\"\x8a\x01\n" +
+	"\rvalidate_only\x18\x02 \x01(\bR\fvalidateOnly\x12\x1f\n" +
+	"\vskip_backup\x18\x03 \x01(\bR\n" +
+	"skipBackup\"\x8a\x01\n" +
 	"\x13DeleteRecordsTarget\x127\n" +
 	"\tpartition\x18\x01 \x01(\v2\x19.taffrail.v1.PartitionRefR\tpartition\x12(\n" +
 	"\rbefore_offset\x18\x02 \x01(\x03H\x00R\fbeforeOffset\x88\x01\x01B\x10\n" +
-	"\x0e_before_offset\"S\n" +
+	"\x0e_before_offset\"\x96\x01\n" +
 	"\x15DeleteRecordsResponse\x12:\n" +
-	"\aresults\x18\x01 \x03(\v2 .taffrail.v1.DeleteRecordsResultR\aresults\"\xbc\x01\n" +
+	"\aresults\x18\x01 \x03(\v2 .taffrail.v1.DeleteRecordsResultR\aresults\x12A\n" +
+	"\x0erecovery_point\x18\x02 \x01(\v2\x1a.taffrail.v1.RecoveryPointR\rrecoveryPoint\"\xbc\x01\n" +
 	"\x13DeleteRecordsResult\x127\n" +
 	"\tpartition\x18\x01 \x01(\v2\x19.taffrail.v1.PartitionRefR\tpartition\x12-\n" +
 	"\x10log_start_offset\x18\x02 \x01(\x03H\x00R\x0elogStartOffset\x88\x01\x01\x12(\n" +
@@ -9335,185 +9354,186 @@ var file_taffrail_v1_admin_service_proto_depIdxs = []int32{
 	36,  // 22: taffrail.v1.DeleteRecordsRequest.targets:type_name -> taffrail.v1.DeleteRecordsTarget
 	34,  // 23: taffrail.v1.DeleteRecordsTarget.partition:type_name -> taffrail.v1.PartitionRef
 	38,  // 24: taffrail.v1.DeleteRecordsResponse.results:type_name -> taffrail.v1.DeleteRecordsResult
-	34,  // 25: taffrail.v1.DeleteRecordsResult.partition:type_name -> taffrail.v1.PartitionRef
-	129, // 26: taffrail.v1.DeleteRecordsResult.error:type_name -> google.rpc.Status
-	130, // 27: taffrail.v1.DescribeClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
-	43,  // 28: taffrail.v1.DescribeClusterResponse.brokers:type_name -> taffrail.v1.BrokerSummary
-	44,  // 29: taffrail.v1.DescribeClusterResponse.health:type_name -> taffrail.v1.ClusterHealth
-	41,  // 30: taffrail.v1.DescribeClusterResponse.verdict:type_name -> taffrail.v1.HealthVerdict
-	24,  // 31: taffrail.v1.DescribeClusterResponse.default_topic:type_name -> taffrail.v1.TopicDescription
-	112, // 32: taffrail.v1.DescribeClusterResponse.backup:type_name -> taffrail.v1.BackupStatus
-	42,  // 33: taffrail.v1.HealthVerdict.problems:type_name -> taffrail.v1.HealthProblem
-	42,  // 34: taffrail.v1.HealthVerdict.notices:type_name -> taffrail.v1.HealthProblem
-	2,   // 35: taffrail.v1.BrokerSummary.state:type_name -> taffrail.v1.BrokerState
-	48,  // 36: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	47,  // 37: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
-	42,  // 38: taffrail.v1.DescribeQuorumResponse.stuck_decommissions:type_name -> taffrail.v1.HealthProblem
-	42,  // 39: taffrail.v1.DescribeQuorumResponse.stuck_growth:type_name -> taffrail.v1.HealthProblem
-	127, // 40: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
-	3,   // 41: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
-	127, // 42: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
-	51,  // 43: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
-	43,  // 44: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
-	53,  // 45: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
-	54,  // 46: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
-	131, // 47: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
-	130, // 48: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
-	52,  // 49: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
-	4,   // 50: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
-	5,   // 51: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
-	6,   // 52: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
-	130, // 53: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
-	57,  // 54: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
-	43,  // 55: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
-	20,  // 56: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
-	20,  // 57: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
-	58,  // 58: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
-	59,  // 59: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
-	26,  // 60: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
-	61,  // 61: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	34,  // 62: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
-	14,  // 63: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
-	62,  // 64: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
-	64,  // 65: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
-	34,  // 66: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
-	70,  // 67: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
-	129, // 68: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
-	61,  // 69: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
-	67,  // 70: taffrail.v1.PlanReassignmentResponse.brokers:type_name -> taffrail.v1.BrokerBytes
-	70,  // 71: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
-	34,  // 72: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
-	7,   // 73: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
-	34,  // 74: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
-	73,  // 75: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
-	34,  // 76: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
-	129, // 77: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
-	76,  // 78: taffrail.v1.AcceptLossResponse.results:type_name -> taffrail.v1.AcceptLossResult
-	34,  // 79: taffrail.v1.AcceptLossResult.partition:type_name -> taffrail.v1.PartitionRef
-	8,   // 80: taffrail.v1.AcceptLossResult.cause:type_name -> taffrail.v1.LossCause
-	77,  // 81: taffrail.v1.AcceptLossResult.ranges:type_name -> taffrail.v1.LostRange
-	129, // 82: taffrail.v1.AcceptLossResult.error:type_name -> google.rpc.Status
-	43,  // 83: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	34,  // 84: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
-	43,  // 85: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
-	34,  // 86: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
-	85,  // 87: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
-	48,  // 88: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	85,  // 89: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
-	48,  // 90: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
-	94,  // 91: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
-	9,   // 92: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
-	10,  // 93: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	94,  // 94: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
-	94,  // 95: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
-	93,  // 96: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
-	93,  // 97: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
-	95,  // 98: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
-	97,  // 99: taffrail.v1.AlterAccessRequest.users:type_name -> taffrail.v1.UserChange
-	99,  // 100: taffrail.v1.AlterAccessRequest.added_kafka_acls:type_name -> taffrail.v1.KafkaAcl
-	99,  // 101: taffrail.v1.AlterAccessRequest.removed_kafka_acls:type_name -> taffrail.v1.KafkaAcl
-	98,  // 102: taffrail.v1.UserChange.verifiers:type_name -> taffrail.v1.ScramVerifier
-	11,  // 103: taffrail.v1.UserChange.removed_mechanisms:type_name -> taffrail.v1.ScramMechanism
-	98,  // 104: taffrail.v1.UserChange.next_verifiers:type_name -> taffrail.v1.ScramVerifier
-	98,  // 105: taffrail.v1.UserChange.old_verifiers:type_name -> taffrail.v1.ScramVerifier
-	11,  // 106: taffrail.v1.ScramVerifier.mechanism:type_name -> taffrail.v1.ScramMechanism
-	94,  // 107: taffrail.v1.KafkaAcl.principal:type_name -> taffrail.v1.AclName
-	94,  // 108: taffrail.v1.KafkaAcl.resource_name:type_name -> taffrail.v1.AclName
-	12,  // 109: taffrail.v1.DescribeAccessRequest.only:type_name -> taffrail.v1.AccessListing
-	93,  // 110: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
-	95,  // 111: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
-	103, // 112: taffrail.v1.DescribeAccessResponse.users:type_name -> taffrail.v1.UserDescription
-	99,  // 113: taffrail.v1.DescribeAccessResponse.kafka_acls:type_name -> taffrail.v1.KafkaAcl
-	104, // 114: taffrail.v1.UserDescription.mechanisms:type_name -> taffrail.v1.UserMechanism
-	11,  // 115: taffrail.v1.UserMechanism.mechanism:type_name -> taffrail.v1.ScramMechanism
-	9,   // 116: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
-	10,  // 117: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
-	93,  // 118: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
-	93,  // 119: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
-	95,  // 120: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
-	99,  // 121: taffrail.v1.DescribeCallerResponse.kafka_acls:type_name -> taffrail.v1.KafkaAcl
-	127, // 122: taffrail.v1.PartitionTier.upload_lag:type_name -> google.protobuf.Duration
-	126, // 123: taffrail.v1.RestoreTopicRequest.configs:type_name -> taffrail.v1.RestoreTopicRequest.ConfigsEntry
-	24,  // 124: taffrail.v1.RestoreTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
-	113, // 125: taffrail.v1.BackupStatus.newest:type_name -> taffrail.v1.RecoveryPoint
-	131, // 126: taffrail.v1.RecoveryPoint.time:type_name -> google.protobuf.Timestamp
-	116, // 127: taffrail.v1.ListRecoveryPointsResponse.clusters:type_name -> taffrail.v1.ClusterBackups
-	113, // 128: taffrail.v1.ClusterBackups.points:type_name -> taffrail.v1.RecoveryPoint
-	113, // 129: taffrail.v1.CreateRecoveryPointResponse.point:type_name -> taffrail.v1.RecoveryPoint
-	131, // 130: taffrail.v1.DeleteRecoveryPointsRequest.before:type_name -> google.protobuf.Timestamp
-	113, // 131: taffrail.v1.DeleteRecoveryPointsResponse.points:type_name -> taffrail.v1.RecoveryPoint
-	131, // 132: taffrail.v1.RestoreClusterRequest.time:type_name -> google.protobuf.Timestamp
-	113, // 133: taffrail.v1.RestoreClusterResponse.point:type_name -> taffrail.v1.RecoveryPoint
-	123, // 134: taffrail.v1.RestoreClusterResponse.topics:type_name -> taffrail.v1.TopicOfPoint
-	13,  // 135: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
-	16,  // 136: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
-	110, // 137: taffrail.v1.AdminService.RestoreTopic:input_type -> taffrail.v1.RestoreTopicRequest
-	18,  // 138: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
-	22,  // 139: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
-	30,  // 140: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
-	32,  // 141: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
-	35,  // 142: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
-	39,  // 143: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
-	45,  // 144: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
-	49,  // 145: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
-	55,  // 146: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
-	60,  // 147: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
-	65,  // 148: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
-	68,  // 149: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
-	71,  // 150: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
-	74,  // 151: taffrail.v1.AdminService.AcceptLoss:input_type -> taffrail.v1.AcceptLossRequest
-	78,  // 152: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
-	80,  // 153: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
-	82,  // 154: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
-	84,  // 155: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
-	87,  // 156: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
-	89,  // 157: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
-	91,  // 158: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
-	96,  // 159: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
-	101, // 160: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
-	105, // 161: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
-	107, // 162: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
-	114, // 163: taffrail.v1.AdminService.ListRecoveryPoints:input_type -> taffrail.v1.ListRecoveryPointsRequest
-	117, // 164: taffrail.v1.AdminService.CreateRecoveryPoint:input_type -> taffrail.v1.CreateRecoveryPointRequest
-	119, // 165: taffrail.v1.AdminService.DeleteRecoveryPoints:input_type -> taffrail.v1.DeleteRecoveryPointsRequest
-	121, // 166: taffrail.v1.AdminService.RestoreCluster:input_type -> taffrail.v1.RestoreClusterRequest
-	15,  // 167: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
-	17,  // 168: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
-	111, // 169: taffrail.v1.AdminService.RestoreTopic:output_type -> taffrail.v1.RestoreTopicResponse
-	19,  // 170: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
-	23,  // 171: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
-	31,  // 172: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
-	33,  // 173: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
-	37,  // 174: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
-	40,  // 175: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
-	46,  // 176: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
-	50,  // 177: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
-	56,  // 178: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
-	63,  // 179: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
-	66,  // 180: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
-	69,  // 181: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
-	72,  // 182: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
-	75,  // 183: taffrail.v1.AdminService.AcceptLoss:output_type -> taffrail.v1.AcceptLossResponse
-	79,  // 184: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
-	81,  // 185: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
-	83,  // 186: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
-	86,  // 187: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
-	88,  // 188: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
-	90,  // 189: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
-	92,  // 190: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
-	100, // 191: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
-	102, // 192: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
-	106, // 193: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
-	108, // 194: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
-	115, // 195: taffrail.v1.AdminService.ListRecoveryPoints:output_type -> taffrail.v1.ListRecoveryPointsResponse
-	118, // 196: taffrail.v1.AdminService.CreateRecoveryPoint:output_type -> taffrail.v1.CreateRecoveryPointResponse
-	120, // 197: taffrail.v1.AdminService.DeleteRecoveryPoints:output_type -> taffrail.v1.DeleteRecoveryPointsResponse
-	122, // 198: taffrail.v1.AdminService.RestoreCluster:output_type -> taffrail.v1.RestoreClusterResponse
-	167, // [167:199] is the sub-list for method output_type
-	135, // [135:167] is the sub-list for method input_type
-	135, // [135:135] is the sub-list for extension type_name
-	135, // [135:135] is the sub-list for extension extendee
-	0,   // [0:135] is the sub-list for field type_name
+	113, // 25: taffrail.v1.DeleteRecordsResponse.recovery_point:type_name -> taffrail.v1.RecoveryPoint
+	34,  // 26: taffrail.v1.DeleteRecordsResult.partition:type_name -> taffrail.v1.PartitionRef
+	129, // 27: taffrail.v1.DeleteRecordsResult.error:type_name -> google.rpc.Status
+	130, // 28: taffrail.v1.DescribeClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	43,  // 29: taffrail.v1.DescribeClusterResponse.brokers:type_name -> taffrail.v1.BrokerSummary
+	44,  // 30: taffrail.v1.DescribeClusterResponse.health:type_name -> taffrail.v1.ClusterHealth
+	41,  // 31: taffrail.v1.DescribeClusterResponse.verdict:type_name -> taffrail.v1.HealthVerdict
+	24,  // 32: taffrail.v1.DescribeClusterResponse.default_topic:type_name -> taffrail.v1.TopicDescription
+	112, // 33: taffrail.v1.DescribeClusterResponse.backup:type_name -> taffrail.v1.BackupStatus
+	42,  // 34: taffrail.v1.HealthVerdict.problems:type_name -> taffrail.v1.HealthProblem
+	42,  // 35: taffrail.v1.HealthVerdict.notices:type_name -> taffrail.v1.HealthProblem
+	2,   // 36: taffrail.v1.BrokerSummary.state:type_name -> taffrail.v1.BrokerState
+	48,  // 37: taffrail.v1.DescribeQuorumResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	47,  // 38: taffrail.v1.DescribeQuorumResponse.shared_node_ids:type_name -> taffrail.v1.SharedNodeId
+	42,  // 39: taffrail.v1.DescribeQuorumResponse.stuck_decommissions:type_name -> taffrail.v1.HealthProblem
+	42,  // 40: taffrail.v1.DescribeQuorumResponse.stuck_growth:type_name -> taffrail.v1.HealthProblem
+	127, // 41: taffrail.v1.SharedNodeId.since_noticed:type_name -> google.protobuf.Duration
+	3,   // 42: taffrail.v1.QuorumPeer.role:type_name -> taffrail.v1.QuorumRole
+	127, // 43: taffrail.v1.QuorumPeer.since_last_contact:type_name -> google.protobuf.Duration
+	51,  // 44: taffrail.v1.DescribeBrokerResponse.broker:type_name -> taffrail.v1.BrokerDescription
+	43,  // 45: taffrail.v1.BrokerDescription.summary:type_name -> taffrail.v1.BrokerSummary
+	53,  // 46: taffrail.v1.BrokerDescription.endpoints:type_name -> taffrail.v1.BrokerEndpoint
+	54,  // 47: taffrail.v1.BrokerDescription.directories:type_name -> taffrail.v1.DirectoryDescription
+	131, // 48: taffrail.v1.BrokerDescription.register_time:type_name -> google.protobuf.Timestamp
+	130, // 49: taffrail.v1.BrokerDescription.applied_version:type_name -> taffrail.v1.MetadataVersion
+	52,  // 50: taffrail.v1.BrokerDescription.settings:type_name -> taffrail.v1.BrokerSetting
+	4,   // 51: taffrail.v1.BrokerEndpoint.kind:type_name -> taffrail.v1.EndpointKind
+	5,   // 52: taffrail.v1.DirectoryDescription.state:type_name -> taffrail.v1.DirectoryState
+	6,   // 53: taffrail.v1.WatchClusterRequest.kinds:type_name -> taffrail.v1.ClusterEventKind
+	130, // 54: taffrail.v1.WatchClusterResponse.version:type_name -> taffrail.v1.MetadataVersion
+	57,  // 55: taffrail.v1.WatchClusterResponse.events:type_name -> taffrail.v1.ClusterEvent
+	43,  // 56: taffrail.v1.ClusterEvent.broker:type_name -> taffrail.v1.BrokerSummary
+	20,  // 57: taffrail.v1.ClusterEvent.topic:type_name -> taffrail.v1.TopicSummary
+	20,  // 58: taffrail.v1.ClusterEvent.deleted_topic:type_name -> taffrail.v1.TopicSummary
+	58,  // 59: taffrail.v1.ClusterEvent.partition:type_name -> taffrail.v1.PartitionEvent
+	59,  // 60: taffrail.v1.ClusterEvent.controller:type_name -> taffrail.v1.ControllerEvent
+	26,  // 61: taffrail.v1.PartitionEvent.partition:type_name -> taffrail.v1.PartitionDescription
+	61,  // 62: taffrail.v1.ReassignPartitionsRequest.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	34,  // 63: taffrail.v1.PartitionReassignment.partition:type_name -> taffrail.v1.PartitionRef
+	14,  // 64: taffrail.v1.PartitionReassignment.target:type_name -> taffrail.v1.ReplicaAssignment
+	62,  // 65: taffrail.v1.PartitionReassignment.cancel:type_name -> taffrail.v1.CancelReassignment
+	64,  // 66: taffrail.v1.ReassignPartitionsResponse.results:type_name -> taffrail.v1.ReassignmentResult
+	34,  // 67: taffrail.v1.ReassignmentResult.partition:type_name -> taffrail.v1.PartitionRef
+	70,  // 68: taffrail.v1.ReassignmentResult.status:type_name -> taffrail.v1.ReassignmentStatus
+	129, // 69: taffrail.v1.ReassignmentResult.error:type_name -> google.rpc.Status
+	61,  // 70: taffrail.v1.PlanReassignmentResponse.reassignments:type_name -> taffrail.v1.PartitionReassignment
+	67,  // 71: taffrail.v1.PlanReassignmentResponse.brokers:type_name -> taffrail.v1.BrokerBytes
+	70,  // 72: taffrail.v1.ListReassignmentsResponse.reassignments:type_name -> taffrail.v1.ReassignmentStatus
+	34,  // 73: taffrail.v1.ReassignmentStatus.partition:type_name -> taffrail.v1.PartitionRef
+	7,   // 74: taffrail.v1.ElectLeadersRequest.election_type:type_name -> taffrail.v1.ElectionType
+	34,  // 75: taffrail.v1.ElectLeadersRequest.partitions:type_name -> taffrail.v1.PartitionRef
+	73,  // 76: taffrail.v1.ElectLeadersResponse.results:type_name -> taffrail.v1.ElectLeadersResult
+	34,  // 77: taffrail.v1.ElectLeadersResult.partition:type_name -> taffrail.v1.PartitionRef
+	129, // 78: taffrail.v1.ElectLeadersResult.error:type_name -> google.rpc.Status
+	76,  // 79: taffrail.v1.AcceptLossResponse.results:type_name -> taffrail.v1.AcceptLossResult
+	34,  // 80: taffrail.v1.AcceptLossResult.partition:type_name -> taffrail.v1.PartitionRef
+	8,   // 81: taffrail.v1.AcceptLossResult.cause:type_name -> taffrail.v1.LossCause
+	77,  // 82: taffrail.v1.AcceptLossResult.ranges:type_name -> taffrail.v1.LostRange
+	129, // 83: taffrail.v1.AcceptLossResult.error:type_name -> google.rpc.Status
+	43,  // 84: taffrail.v1.DecommissionBrokerResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	34,  // 85: taffrail.v1.DecommissionBrokerResponse.stuck_partitions:type_name -> taffrail.v1.PartitionRef
+	43,  // 86: taffrail.v1.ReplaceDiskResponse.broker:type_name -> taffrail.v1.BrokerSummary
+	34,  // 87: taffrail.v1.ReplaceDiskResponse.leaderless_partitions:type_name -> taffrail.v1.PartitionRef
+	85,  // 88: taffrail.v1.AddControllerRequest.replaces:type_name -> taffrail.v1.ControllerRef
+	48,  // 89: taffrail.v1.AddControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	85,  // 90: taffrail.v1.RemoveControllerRequest.controller:type_name -> taffrail.v1.ControllerRef
+	48,  // 91: taffrail.v1.RemoveControllerResponse.peers:type_name -> taffrail.v1.QuorumPeer
+	94,  // 92: taffrail.v1.AclRule.principal:type_name -> taffrail.v1.AclName
+	9,   // 93: taffrail.v1.AclRule.operation:type_name -> taffrail.v1.AclOperation
+	10,  // 94: taffrail.v1.AclRule.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	94,  // 95: taffrail.v1.AclRule.resource_name:type_name -> taffrail.v1.AclName
+	94,  // 96: taffrail.v1.PrincipalQuota.principal:type_name -> taffrail.v1.AclName
+	93,  // 97: taffrail.v1.AlterAccessRequest.added_rules:type_name -> taffrail.v1.AclRule
+	93,  // 98: taffrail.v1.AlterAccessRequest.removed_rules:type_name -> taffrail.v1.AclRule
+	95,  // 99: taffrail.v1.AlterAccessRequest.quotas:type_name -> taffrail.v1.PrincipalQuota
+	97,  // 100: taffrail.v1.AlterAccessRequest.users:type_name -> taffrail.v1.UserChange
+	99,  // 101: taffrail.v1.AlterAccessRequest.added_kafka_acls:type_name -> taffrail.v1.KafkaAcl
+	99,  // 102: taffrail.v1.AlterAccessRequest.removed_kafka_acls:type_name -> taffrail.v1.KafkaAcl
+	98,  // 103: taffrail.v1.UserChange.verifiers:type_name -> taffrail.v1.ScramVerifier
+	11,  // 104: taffrail.v1.UserChange.removed_mechanisms:type_name -> taffrail.v1.ScramMechanism
+	98,  // 105: taffrail.v1.UserChange.next_verifiers:type_name -> taffrail.v1.ScramVerifier
+	98,  // 106: taffrail.v1.UserChange.old_verifiers:type_name -> taffrail.v1.ScramVerifier
+	11,  // 107: taffrail.v1.ScramVerifier.mechanism:type_name -> taffrail.v1.ScramMechanism
+	94,  // 108: taffrail.v1.KafkaAcl.principal:type_name -> taffrail.v1.AclName
+	94,  // 109: taffrail.v1.KafkaAcl.resource_name:type_name -> taffrail.v1.AclName
+	12,  // 110: taffrail.v1.DescribeAccessRequest.only:type_name -> taffrail.v1.AccessListing
+	93,  // 111: taffrail.v1.DescribeAccessResponse.rules:type_name -> taffrail.v1.AclRule
+	95,  // 112: taffrail.v1.DescribeAccessResponse.quotas:type_name -> taffrail.v1.PrincipalQuota
+	103, // 113: taffrail.v1.DescribeAccessResponse.users:type_name -> taffrail.v1.UserDescription
+	99,  // 114: taffrail.v1.DescribeAccessResponse.kafka_acls:type_name -> taffrail.v1.KafkaAcl
+	104, // 115: taffrail.v1.UserDescription.mechanisms:type_name -> taffrail.v1.UserMechanism
+	11,  // 116: taffrail.v1.UserMechanism.mechanism:type_name -> taffrail.v1.ScramMechanism
+	9,   // 117: taffrail.v1.CheckAccessRequest.operation:type_name -> taffrail.v1.AclOperation
+	10,  // 118: taffrail.v1.CheckAccessRequest.resource_kind:type_name -> taffrail.v1.AclResourceKind
+	93,  // 119: taffrail.v1.CheckAccessResponse.rule:type_name -> taffrail.v1.AclRule
+	93,  // 120: taffrail.v1.DescribeCallerResponse.rules:type_name -> taffrail.v1.AclRule
+	95,  // 121: taffrail.v1.DescribeCallerResponse.quota:type_name -> taffrail.v1.PrincipalQuota
+	99,  // 122: taffrail.v1.DescribeCallerResponse.kafka_acls:type_name -> taffrail.v1.KafkaAcl
+	127, // 123: taffrail.v1.PartitionTier.upload_lag:type_name -> google.protobuf.Duration
+	126, // 124: taffrail.v1.RestoreTopicRequest.configs:type_name -> taffrail.v1.RestoreTopicRequest.ConfigsEntry
+	24,  // 125: taffrail.v1.RestoreTopicResponse.topic:type_name -> taffrail.v1.TopicDescription
+	113, // 126: taffrail.v1.BackupStatus.newest:type_name -> taffrail.v1.RecoveryPoint
+	131, // 127: taffrail.v1.RecoveryPoint.time:type_name -> google.protobuf.Timestamp
+	116, // 128: taffrail.v1.ListRecoveryPointsResponse.clusters:type_name -> taffrail.v1.ClusterBackups
+	113, // 129: taffrail.v1.ClusterBackups.points:type_name -> taffrail.v1.RecoveryPoint
+	113, // 130: taffrail.v1.CreateRecoveryPointResponse.point:type_name -> taffrail.v1.RecoveryPoint
+	131, // 131: taffrail.v1.DeleteRecoveryPointsRequest.before:type_name -> google.protobuf.Timestamp
+	113, // 132: taffrail.v1.DeleteRecoveryPointsResponse.points:type_name -> taffrail.v1.RecoveryPoint
+	131, // 133: taffrail.v1.RestoreClusterRequest.time:type_name -> google.protobuf.Timestamp
+	113, // 134: taffrail.v1.RestoreClusterResponse.point:type_name -> taffrail.v1.RecoveryPoint
+	123, // 135: taffrail.v1.RestoreClusterResponse.topics:type_name -> taffrail.v1.TopicOfPoint
+	13,  // 136: taffrail.v1.AdminService.CreateTopic:input_type -> taffrail.v1.CreateTopicRequest
+	16,  // 137: taffrail.v1.AdminService.DeleteTopic:input_type -> taffrail.v1.DeleteTopicRequest
+	110, // 138: taffrail.v1.AdminService.RestoreTopic:input_type -> taffrail.v1.RestoreTopicRequest
+	18,  // 139: taffrail.v1.AdminService.ListTopics:input_type -> taffrail.v1.ListTopicsRequest
+	22,  // 140: taffrail.v1.AdminService.DescribeTopic:input_type -> taffrail.v1.DescribeTopicRequest
+	30,  // 141: taffrail.v1.AdminService.AlterTopicConfig:input_type -> taffrail.v1.AlterTopicConfigRequest
+	32,  // 142: taffrail.v1.AdminService.CreatePartitions:input_type -> taffrail.v1.CreatePartitionsRequest
+	35,  // 143: taffrail.v1.AdminService.DeleteRecords:input_type -> taffrail.v1.DeleteRecordsRequest
+	39,  // 144: taffrail.v1.AdminService.DescribeCluster:input_type -> taffrail.v1.DescribeClusterRequest
+	45,  // 145: taffrail.v1.AdminService.DescribeQuorum:input_type -> taffrail.v1.DescribeQuorumRequest
+	49,  // 146: taffrail.v1.AdminService.DescribeBroker:input_type -> taffrail.v1.DescribeBrokerRequest
+	55,  // 147: taffrail.v1.AdminService.WatchCluster:input_type -> taffrail.v1.WatchClusterRequest
+	60,  // 148: taffrail.v1.AdminService.ReassignPartitions:input_type -> taffrail.v1.ReassignPartitionsRequest
+	65,  // 149: taffrail.v1.AdminService.PlanReassignment:input_type -> taffrail.v1.PlanReassignmentRequest
+	68,  // 150: taffrail.v1.AdminService.ListReassignments:input_type -> taffrail.v1.ListReassignmentsRequest
+	71,  // 151: taffrail.v1.AdminService.ElectLeaders:input_type -> taffrail.v1.ElectLeadersRequest
+	74,  // 152: taffrail.v1.AdminService.AcceptLoss:input_type -> taffrail.v1.AcceptLossRequest
+	78,  // 153: taffrail.v1.AdminService.DecommissionBroker:input_type -> taffrail.v1.DecommissionBrokerRequest
+	80,  // 154: taffrail.v1.AdminService.UnregisterBroker:input_type -> taffrail.v1.UnregisterBrokerRequest
+	82,  // 155: taffrail.v1.AdminService.ReplaceDisk:input_type -> taffrail.v1.ReplaceDiskRequest
+	84,  // 156: taffrail.v1.AdminService.AddController:input_type -> taffrail.v1.AddControllerRequest
+	87,  // 157: taffrail.v1.AdminService.RemoveController:input_type -> taffrail.v1.RemoveControllerRequest
+	89,  // 158: taffrail.v1.AdminService.TransferControllerLeadership:input_type -> taffrail.v1.TransferControllerLeadershipRequest
+	91,  // 159: taffrail.v1.AdminService.FinalizeFeatureLevel:input_type -> taffrail.v1.FinalizeFeatureLevelRequest
+	96,  // 160: taffrail.v1.AdminService.AlterAccess:input_type -> taffrail.v1.AlterAccessRequest
+	101, // 161: taffrail.v1.AdminService.DescribeAccess:input_type -> taffrail.v1.DescribeAccessRequest
+	105, // 162: taffrail.v1.AdminService.CheckAccess:input_type -> taffrail.v1.CheckAccessRequest
+	107, // 163: taffrail.v1.AdminService.DescribeCaller:input_type -> taffrail.v1.DescribeCallerRequest
+	114, // 164: taffrail.v1.AdminService.ListRecoveryPoints:input_type -> taffrail.v1.ListRecoveryPointsRequest
+	117, // 165: taffrail.v1.AdminService.CreateRecoveryPoint:input_type -> taffrail.v1.CreateRecoveryPointRequest
+	119, // 166: taffrail.v1.AdminService.DeleteRecoveryPoints:input_type -> taffrail.v1.DeleteRecoveryPointsRequest
+	121, // 167: taffrail.v1.AdminService.RestoreCluster:input_type -> taffrail.v1.RestoreClusterRequest
+	15,  // 168: taffrail.v1.AdminService.CreateTopic:output_type -> taffrail.v1.CreateTopicResponse
+	17,  // 169: taffrail.v1.AdminService.DeleteTopic:output_type -> taffrail.v1.DeleteTopicResponse
+	111, // 170: taffrail.v1.AdminService.RestoreTopic:output_type -> taffrail.v1.RestoreTopicResponse
+	19,  // 171: taffrail.v1.AdminService.ListTopics:output_type -> taffrail.v1.ListTopicsResponse
+	23,  // 172: taffrail.v1.AdminService.DescribeTopic:output_type -> taffrail.v1.DescribeTopicResponse
+	31,  // 173: taffrail.v1.AdminService.AlterTopicConfig:output_type -> taffrail.v1.AlterTopicConfigResponse
+	33,  // 174: taffrail.v1.AdminService.CreatePartitions:output_type -> taffrail.v1.CreatePartitionsResponse
+	37,  // 175: taffrail.v1.AdminService.DeleteRecords:output_type -> taffrail.v1.DeleteRecordsResponse
+	40,  // 176: taffrail.v1.AdminService.DescribeCluster:output_type -> taffrail.v1.DescribeClusterResponse
+	46,  // 177: taffrail.v1.AdminService.DescribeQuorum:output_type -> taffrail.v1.DescribeQuorumResponse
+	50,  // 178: taffrail.v1.AdminService.DescribeBroker:output_type -> taffrail.v1.DescribeBrokerResponse
+	56,  // 179: taffrail.v1.AdminService.WatchCluster:output_type -> taffrail.v1.WatchClusterResponse
+	63,  // 180: taffrail.v1.AdminService.ReassignPartitions:output_type -> taffrail.v1.ReassignPartitionsResponse
+	66,  // 181: taffrail.v1.AdminService.PlanReassignment:output_type -> taffrail.v1.PlanReassignmentResponse
+	69,  // 182: taffrail.v1.AdminService.ListReassignments:output_type -> taffrail.v1.ListReassignmentsResponse
+	72,  // 183: taffrail.v1.AdminService.ElectLeaders:output_type -> taffrail.v1.ElectLeadersResponse
+	75,  // 184: taffrail.v1.AdminService.AcceptLoss:output_type -> taffrail.v1.AcceptLossResponse
+	79,  // 185: taffrail.v1.AdminService.DecommissionBroker:output_type -> taffrail.v1.DecommissionBrokerResponse
+	81,  // 186: taffrail.v1.AdminService.UnregisterBroker:output_type -> taffrail.v1.UnregisterBrokerResponse
+	83,  // 187: taffrail.v1.AdminService.ReplaceDisk:output_type -> taffrail.v1.ReplaceDiskResponse
+	86,  // 188: taffrail.v1.AdminService.AddController:output_type -> taffrail.v1.AddControllerResponse
+	88,  // 189: taffrail.v1.AdminService.RemoveController:output_type -> taffrail.v1.RemoveControllerResponse
+	90,  // 190: taffrail.v1.AdminService.TransferControllerLeadership:output_type -> taffrail.v1.TransferControllerLeadershipResponse
+	92,  // 191: taffrail.v1.AdminService.FinalizeFeatureLevel:output_type -> taffrail.v1.FinalizeFeatureLevelResponse
+	100, // 192: taffrail.v1.AdminService.AlterAccess:output_type -> taffrail.v1.AlterAccessResponse
+	102, // 193: taffrail.v1.AdminService.DescribeAccess:output_type -> taffrail.v1.DescribeAccessResponse
+	106, // 194: taffrail.v1.AdminService.CheckAccess:output_type -> taffrail.v1.CheckAccessResponse
+	108, // 195: taffrail.v1.AdminService.DescribeCaller:output_type -> taffrail.v1.DescribeCallerResponse
+	115, // 196: taffrail.v1.AdminService.ListRecoveryPoints:output_type -> taffrail.v1.ListRecoveryPointsResponse
+	118, // 197: taffrail.v1.AdminService.CreateRecoveryPoint:output_type -> taffrail.v1.CreateRecoveryPointResponse
+	120, // 198: taffrail.v1.AdminService.DeleteRecoveryPoints:output_type -> taffrail.v1.DeleteRecoveryPointsResponse
+	122, // 199: taffrail.v1.AdminService.RestoreCluster:output_type -> taffrail.v1.RestoreClusterResponse
+	168, // [168:200] is the sub-list for method output_type
+	136, // [136:168] is the sub-list for method input_type
+	136, // [136:136] is the sub-list for extension type_name
+	136, // [136:136] is the sub-list for extension extendee
+	0,   // [0:136] is the sub-list for field type_name
 }
 
 func init() { file_taffrail_v1_admin_service_proto_init() }

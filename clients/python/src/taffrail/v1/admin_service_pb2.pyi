@@ -490,12 +490,14 @@ class PartitionRef(_message.Message):
     def __init__(self, topic: _Optional[str] = ..., partition: _Optional[int] = ..., topic_id: _Optional[str] = ...) -> None: ...
 
 class DeleteRecordsRequest(_message.Message):
-    __slots__ = ("targets", "validate_only")
+    __slots__ = ("targets", "validate_only", "skip_backup")
     TARGETS_FIELD_NUMBER: _ClassVar[int]
     VALIDATE_ONLY_FIELD_NUMBER: _ClassVar[int]
+    SKIP_BACKUP_FIELD_NUMBER: _ClassVar[int]
     targets: _containers.RepeatedCompositeFieldContainer[DeleteRecordsTarget]
     validate_only: bool
-    def __init__(self, targets: _Optional[_Iterable[_Union[DeleteRecordsTarget, _Mapping]]] = ..., validate_only: _Optional[bool] = ...) -> None: ...
+    skip_backup: bool
+    def __init__(self, targets: _Optional[_Iterable[_Union[DeleteRecordsTarget, _Mapping]]] = ..., validate_only: _Optional[bool] = ..., skip_backup: _Optional[bool] = ...) -> None: ...
 
 class DeleteRecordsTarget(_message.Message):
     __slots__ = ("partition", "before_offset")
@@ -506,10 +508,12 @@ class DeleteRecordsTarget(_message.Message):
     def __init__(self, partition: _Optional[_Union[PartitionRef, _Mapping]] = ..., before_offset: _Optional[int] = ...) -> None: ...
 
 class DeleteRecordsResponse(_message.Message):
-    __slots__ = ("results",)
+    __slots__ = ("results", "recovery_point")
     RESULTS_FIELD_NUMBER: _ClassVar[int]
+    RECOVERY_POINT_FIELD_NUMBER: _ClassVar[int]
     results: _containers.RepeatedCompositeFieldContainer[DeleteRecordsResult]
-    def __init__(self, results: _Optional[_Iterable[_Union[DeleteRecordsResult, _Mapping]]] = ...) -> None: ...
+    recovery_point: RecoveryPoint
+    def __init__(self, results: _Optional[_Iterable[_Union[DeleteRecordsResult, _Mapping]]] = ..., recovery_point: _Optional[_Union[RecoveryPoint, _Mapping]] = ...) -> None: ...
 
 class DeleteRecordsResult(_message.Message):
     __slots__ = ("partition", "log_start_offset", "error")

@@ -25,10 +25,12 @@ import io.taffrail.broker.admin.health.StorageReports;
 import io.taffrail.broker.admin.requests.NodeFacts;
 import io.taffrail.broker.admin.requests.TopicDescriptions;
 import io.taffrail.broker.admin.topics.KeyReorderingCheck;
+import io.taffrail.broker.admin.topics.PointBeforeDeletion;
 import io.taffrail.broker.admin.topics.RecordDeletion;
 import io.taffrail.broker.admin.topics.TopicChangeMethods;
 import io.taffrail.broker.admin.topics.TopicDeletion;
 import io.taffrail.broker.admin.topics.TopicQueries;
+import io.taffrail.broker.admin.topics.TopicTrim;
 import io.taffrail.broker.admin.watch.WatchClusterMethod;
 import io.taffrail.broker.backups.restore.RecoveryPointDeletion;
 import io.taffrail.broker.backups.restore.RecoveryPointMethods;
@@ -56,7 +58,7 @@ public final class AdminMethods {
     private final TopicQueries topics;
     private final ClusterQueries cluster;
     private final QuorumMethods quorum;
-    private final RecordDeletion deletion;
+    private final TopicTrim trim;
     private final ReassignmentMethods reassignments;
     private final SizeSurvey sizes;
     private final ElectionMethod elections;
@@ -97,7 +99,8 @@ public final class AdminMethods {
                         admission,
                         new KeyReorderingCheck(view, progress, executor),
                         facts.largestBatchBytes());
-        this.topicDeletion = new TopicDeletion(view, controller, tiers, backups, executor);
+        PointBeforeDeletion lastPoint = new PointBeforeDeletion(view, tiers, backups, executor);
+        this.topicDeletion = new TopicDeletion(view, controller, lastPoint, backups, executor);
         this.topics = new TopicQueries(view, descriptions, progress);
         this.elections = new ElectionMethod(controller);
         this.losses = new AcceptLossMethod(view, controller, storage, executor);
@@ -120,7 +123,11 @@ public final class AdminMethods {
                         view, controller, tiers, backups, access, sizes, facts.topicDefaults());
         this.pointDeletion = new RecoveryPointDeletion(view, controller);
         this.quorum = new QuorumMethods(controller);
-        this.deletion = new RecordDeletion(view, partitions, forwarding, executor);
+        this.trim =
+                new TopicTrim(
+                        view,
+                        new RecordDeletion(view, partitions, forwarding, executor),
+                        lastPoint);
         this.executor = executor;
         this.watchCluster = new WatchClusterMethod(view, executor);
     }
@@ -152,7 +159,7 @@ public final class AdminMethods {
                 unary(AdminServiceGrpc.getCreatePartitionsMethod(), changes::createPartitions),
                 unary(AdminServiceGrpc.getListTopicsMethod(), topics::list),
                 unary(AdminServiceGrpc.getDescribeTopicMethod(), topics::describe),
-                unary(AdminServiceGrpc.getDeleteRecordsMethod(), deletion::delete),
+                unary(AdminServiceGrpc.getDeleteRecordsMethod(), trim::trim),
                 unary(AdminServiceGrpc.getDescribeClusterMethod(), cluster::cluster),
                 unary(AdminServiceGrpc.getDescribeQuorumMethod(), cluster::quorum),
                 unary(AdminServiceGrpc.getDescribeBrokerMethod(), cluster::broker),

@@ -2,7 +2,6 @@
 package io.taffrail.cli.topic;
 
 import io.taffrail.cli.CliClientFactory;
-import io.taffrail.cli.CommandFailedException;
 import io.taffrail.cli.ConsentOption;
 import io.taffrail.cli.OutputOption;
 import io.taffrail.cli.PointInTime;
@@ -14,14 +13,12 @@ import io.taffrail.client.Admin;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.TaffrailException;
-import io.taffrail.client.admin.ConfigEntry;
 import io.taffrail.client.admin.DeletedRecords;
 import io.taffrail.client.control.AdminReply;
 import io.taffrail.client.control.RecoveryPoint;
 import io.taffrail.client.control.RemoteAdmin;
+import io.taffrail.client.control.TopicCalls;
 import io.taffrail.console.records.LossWarnings;
-import io.taffrail.model.LogError;
-import io.taffrail.model.config.TopicDefaults;
 import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -29,7 +26,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
 import java.util.stream.IntStream;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
@@ -115,14 +113,11 @@ final class TopicTrimCommand implements Callable<Integer> {
         try (TaffrailClient client = connection.open()) {
             RemoteAdmin admin = RemoteAdmin.of(client.admin());
             Map<PartitionRef, OptionalLong> ends = before.find(admin, named(admin));
-            List<String> losses = LossWarnings.ofTrim(admin, name, ends);
-            consent.require(streams, losses, "Delete these records?");
-            if (!losses.isEmpty() && !skipBackup && isBackedUp(admin)) {
-                takePoint();
-            }
-            Map<PartitionRef, AdminReply<DeletedRecords>> deleted =
-                    TaffrailClient.await(admin.topics().deleteRecords(ends));
-            show(deleted);
+            consent.require(
+                    streams, LossWarnings.ofTrim(admin, name, ends), "Delete these records?");
+            TopicCalls.Trimmed trimmed = trim(ends);
+            trimmed.point().ifPresent(point -> streams.err().println(noteOnPoint(point)));
+            show(trimmed.results());
         }
         if (!output.json() && (before.offset().isPresent() || before.timestampMs().isPresent())) {
             streams.err().println(SPACE);
@@ -130,35 +125,25 @@ final class TopicTrimCommand implements Callable<Integer> {
         return ExitCode.OK;
     }
 
-    private boolean isBackedUp(RemoteAdmin admin) {
-        Map<String, String> configs =
-                TaffrailClient.await(admin.describeTopic(name)).configs().stream()
-                        .collect(Collectors.toMap(ConfigEntry::name, ConfigEntry::value));
-        try {
-            return TopicDefaults.isBackedUp(configs)
-                    && TaffrailClient.await(admin.backups().state(false)).newest().isPresent();
-        } catch (TaffrailException e) {
-            if (!e.is(LogError.ACCESS_DENIED)) {
-                throw e;
+    /** Names the way out of a long wait, because the trim may be what frees a full disk. */
+    private TopicCalls.Trimmed trim(Map<PartitionRef, OptionalLong> ends) {
+        try (TaffrailClient patient = connection.open(Duration.ofSeconds(timeoutSeconds))) {
+            CompletableFuture<TopicCalls.Trimmed> trimmed =
+                    RemoteAdmin.of(patient.admin()).topics().deleteRecords(ends, skipBackup);
+            CompletableFuture<Boolean> isSlow =
+                    trimmed.handle((_, _) -> false).completeOnTimeout(true, 5, TimeUnit.SECONDS);
+            if (!skipBackup && TaffrailClient.await(isSlow)) {
+                streams.err()
+                        .println(
+                                "with backups on, a trim waits for a recovery point, which --skip-backup leaves out");
             }
-            streams.err()
-                    .println("taking no recovery point, because you may not describe the cluster");
-            return false;
+            return TaffrailClient.await(trimmed);
         }
     }
 
-    /** Names the way out before it waits, because the trim may be what frees a full disk. */
-    private void takePoint() throws CommandFailedException {
-        streams.err().println("taking a recovery point first, which --skip-backup leaves out");
-        try (TaffrailClient patient = connection.open(Duration.ofSeconds(timeoutSeconds))) {
-            RecoveryPoint point =
-                    TaffrailClient.await(
-                            RemoteAdmin.of(patient.admin()).backups().create(false, false));
-            streams.err().println("the recovery point of " + point.time() + " has the records");
-        } catch (TaffrailException e) {
-            throw CommandFailedException.withNote(
-                    e, "No record was deleted. Try again, or give --skip-backup");
-        }
+    private String noteOnPoint(RecoveryPoint point) {
+        return "The recovery point of %1$s has the records. To get them back, run 'taffrail cluster restore --topic %2$s --as NEW_NAME --at %1$s'"
+                .formatted(point.time(), name);
     }
 
     private List<PartitionRef> named(Admin admin) {

@@ -154,7 +154,8 @@ public interface Admin {
 
     /**
      * Deletes the oldest records of partitions by moving their log start offsets forward. A failure
-     * in one partition does not affect the others.
+     * in one partition does not affect the others. With backups on, a recovery point is taken
+     * first.
      *
      * @param beforeOffsets offset of the first record to keep, by partition; empty deletes all
      *     committed records

@@ -83,8 +83,7 @@ public final class BackupAdminCalls {
                                 .toList());
     }
 
-    private static RecoveryPoint pointOf(
-            io.taffrail.api.v1.RecoveryPoint point, String takenOverBy) {
+    static RecoveryPoint pointOf(io.taffrail.api.v1.RecoveryPoint point, String takenOverBy) {
         return new RecoveryPoint(
                 point.getClusterId(),
                 point.getNumber(),

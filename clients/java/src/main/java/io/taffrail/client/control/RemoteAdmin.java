@@ -196,7 +196,8 @@ public final class RemoteAdmin implements Admin {
     @Override
     public CompletableFuture<Map<PartitionRef, DeletedRecords>> deleteRecords(
             Map<PartitionRef, OptionalLong> beforeOffsets) {
-        return topics.deleteRecords(beforeOffsets).thenApply(AdminReply::valuesByKey);
+        return topics.deleteRecords(beforeOffsets, /* skipBackup= */ false)
+                .thenApply(trimmed -> AdminReply.valuesByKey(trimmed.results()));
     }
 
     @Override

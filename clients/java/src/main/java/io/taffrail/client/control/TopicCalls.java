@@ -259,9 +259,14 @@ public final class TopicCalls {
                         TopicDescriptionTranslator.partitions(answer.getPartitionsList()));
     }
 
-    public CompletableFuture<Map<PartitionRef, AdminReply<DeletedRecords>>> deleteRecords(
-            Map<PartitionRef, OptionalLong> beforeOffsets) {
-        DeleteRecordsRequest.Builder request = DeleteRecordsRequest.newBuilder();
+    /** Results of a trim, and the recovery point that was taken for it. */
+    public record Trimmed(
+            Map<PartitionRef, AdminReply<DeletedRecords>> results, Optional<RecoveryPoint> point) {}
+
+    public CompletableFuture<Trimmed> deleteRecords(
+            Map<PartitionRef, OptionalLong> beforeOffsets, boolean skipBackup) {
+        DeleteRecordsRequest.Builder request =
+                DeleteRecordsRequest.newBuilder().setSkipBackup(skipBackup);
         beforeOffsets.forEach((partition, before) -> request.addTargets(target(partition, before)));
         List<PartitionRef> asked = new ArrayList<>(beforeOffsets.keySet());
         return RetryingCall.write(
@@ -269,7 +274,14 @@ public final class TopicCalls {
                         AdminServiceGrpc.getDeleteRecordsMethod(),
                         request.build(),
                         "cannot delete records")
-                .thenApply(answer -> deleted(asked, answer));
+                .thenApply(answer ->
+                        new Trimmed(
+                                deleted(asked, answer),
+                                answer.hasRecoveryPoint()
+                                        ? Optional.of(
+                                                BackupAdminCalls.pointOf(
+                                                        answer.getRecoveryPoint(), ""))
+                                        : Optional.empty()));
     }
 
     private static DeleteRecordsTarget.Builder target(PartitionRef partition, OptionalLong before) {

@@ -5,6 +5,7 @@ import static io.taffrail.client.TaffrailClient.await;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.catchThrowable;
 
+import io.taffrail.client.PartitionRef;
 import io.taffrail.client.Producer;
 import io.taffrail.client.ProducerRecord;
 import io.taffrail.client.RejectException;
@@ -25,6 +26,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -288,24 +290,56 @@ class UndeleteIT {
     }
 
     @Test
-    void aTrimTakesAPointFirstUnlessItIsSkipped() throws IOException {
+    void aTrimTakesAPointFirstUnlessItIsSkipped() throws Exception {
         run("topic create cut", "backup now", "produce cut --message unsaved");
         String trim = "topic trim cut --before latest --yes";
 
-        assertThat(run(trim)).contains("has the records");
+        String note = run(trim);
+        assertThat(note).contains("has the records");
         assertThat(run(trim)).doesNotContain("recovery point");
-        run("cluster restore --yes --topic cut --as uncut");
+        long second = Instant.now().getEpochSecond();
+        Deadline.require(
+                "--at tells the next point apart", () -> Instant.now().getEpochSecond() > second);
+        run("backup now");
+        run(
+                note.replaceFirst("(?s).*run 'taffrail (.*?)'.*", "$1 --yes")
+                        .replace("NEW_NAME", "uncut"));
         assertThat(values("consume uncut")).containsExactly("unsaved");
 
         run("produce cut --message next");
         Path aside = Files.move(folder.resolve("store"), folder.resolve("unmounted"));
         try {
-            assertThat(refusal(trim + " --timeout 2")).contains("No record was deleted");
+            assertThat(refusal(trim + " --timeout 2")).contains("every record stays");
             assertThat(values("consume cut")).containsExactly("next");
             assertThat(run(trim + " --skip-backup")).contains("starts at offset 2");
         } finally {
             Files.move(aside, folder.resolve("store"));
         }
+    }
+
+    @Test
+    void aTrimThroughTheApiTakesAPointUnlessTheTopicIsExcluded() {
+        run("topic create pruned --partitions 1", "produce pruned --message unsaved");
+        PartitionRef held = PartitionRef.of("pruned", 0);
+        PartitionRef missing = PartitionRef.of("pruned", 9);
+
+        var results =
+                await(
+                        client.admin()
+                                .deleteRecords(
+                                        Map.of(
+                                                held,
+                                                OptionalLong.empty(),
+                                                missing,
+                                                OptionalLong.empty())));
+
+        assertThat(results.get(held).logStartOffset()).hasValue(1);
+        assertThat(results.get(missing).error()).isPresent();
+        run("cluster restore --yes --topic pruned --as unpruned");
+        assertThat(values("consume unpruned")).containsExactly("unsaved");
+
+        run("topic create scrap --config backup.enable=false", "produce scrap --message a");
+        assertThat(run("topic trim scrap --before latest --yes")).doesNotContain("recovery point");
     }
 
     @Test

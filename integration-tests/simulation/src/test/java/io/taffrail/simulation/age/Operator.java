@@ -68,6 +68,7 @@ final class Operator {
     void trim(ModelLog log) {
         DeleteRecordsRequest request =
                 DeleteRecordsRequest.newBuilder()
+                        .setSkipBackup(true)
                         .addTargets(DeleteRecordsTarget.newBuilder().setPartition(log.ref()))
                         .build();
         ask("trim " + log, stub -> stub.deleteRecords(request));

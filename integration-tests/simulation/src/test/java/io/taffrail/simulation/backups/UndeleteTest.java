@@ -16,6 +16,7 @@ import io.taffrail.api.v1.AppendResponse;
 import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CreateRecoveryPointRequest;
 import io.taffrail.api.v1.CreateTopicRequest;
+import io.taffrail.api.v1.DeleteRecordsRequest;
 import io.taffrail.api.v1.DeleteTopicRequest;
 import io.taffrail.api.v1.DescribeGroupRequest;
 import io.taffrail.api.v1.GroupPartition;
@@ -359,7 +360,7 @@ final class UndeleteTest {
 
     @ParameterizedTest
     @ValueSource(booleans = {false, true})
-    void aTopicStaysIfItsPointReliesOnABadObject(boolean isMissing) throws Exception {
+    void aTopicAndItsRecordsStayIfTheirPointReliesOnABadObject(boolean isMissing) throws Exception {
         start(1, Map.of());
         writeSome(30);
         var _ =
@@ -383,6 +384,14 @@ final class UndeleteTest {
         cluster.require("an answer", deletion::isDone);
 
         assertThatThrownBy(deletion::get).hasMessageContainingAll("stays", "backup now --full");
+        DeleteRecordsRequest.Builder all = DeleteRecordsRequest.newBuilder();
+        for (int partition = 0; partition < PARTITIONS; partition++) {
+            all.addTargetsBuilder().getPartitionBuilder().setTopic(TOPIC).setPartition(partition);
+        }
+        var trim = admin(cluster.clients().channelTo(1)).deleteRecords(all.build());
+        cluster.require("an answer", trim::isDone);
+        assertThatThrownBy(trim::get)
+                .hasMessageContainingAll("every record stays", "backup now --full");
         var _ =
                 answerTo(channel ->
                         admin(channel)

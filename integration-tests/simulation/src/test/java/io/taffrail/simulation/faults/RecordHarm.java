@@ -40,6 +40,7 @@ final class RecordHarm {
 
     private static DeleteRecordsRequest request(int partition, long before) {
         return DeleteRecordsRequest.newBuilder()
+                .setSkipBackup(true)
                 .addTargets(
                         DeleteRecordsTarget.newBuilder()
                                 .setPartition(

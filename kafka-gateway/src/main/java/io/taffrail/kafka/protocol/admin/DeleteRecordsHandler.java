@@ -59,7 +59,8 @@ public final class DeleteRecordsHandler {
     private static CompletableFuture<DeleteRecordsResponseData> delete(
             DeleteRecordsRequestData request, KafkaCall call, Set<String> compacted) {
         DeleteRecordsResponseData response = new DeleteRecordsResponseData();
-        DeleteRecordsRequest.Builder wish = DeleteRecordsRequest.newBuilder();
+        // Kafka Streams trims its repartition topics every 30 s, too often for recovery points.
+        DeleteRecordsRequest.Builder wish = DeleteRecordsRequest.newBuilder().setSkipBackup(true);
         List<DeleteRecordsPartitionResult> pending = new ArrayList<>();
         for (DeleteRecordsTopic topic : request.topics()) {
             DeleteRecordsTopicResult answers = new DeleteRecordsTopicResult().setName(topic.name());
