@@ -7,5 +7,20 @@
  * <p>The state is ahead of the log. Its owner appends the result of {@code
  * QueueCoordinatorState.takeRecords} in order, and passes on no answer, delivery or dead letter
  * before all earlier records are committed (Q2). No class here is thread-safe, except the records.
+ *
+ * <p>A record is withheld for at least 30 s before an attempt is counted without a delivery,
+ * because a frozen worker lasts that long. Stopped workers have no places in that calculation
+ * (Q14).
+ *
+ * <p>A worker has a reservation only while a single stream can have its last grant. After a
+ * failover, it gets no higher grant until a poll has shown whether it has the reserved record
+ * (Q17).
+ *
+ * <p>A task that an operator makes ahead of the cursor is written before its skip, and counts only
+ * with it. A skip has its record's epoch, so that it never skips another record that has taken the
+ * offset (Q21).
+ *
+ * <p>A dropped job counts as skipped if it has a record, and otherwise as expired. Endings come
+ * first in a write, so that a job that never ran cannot show as done (Q25).
  */
 package io.taffrail.broker.queues.decide;
