@@ -12,6 +12,9 @@
  * because a frozen worker lasts that long. Stopped workers have no places in that calculation
  * (Q14).
  *
+ * <p>A survey leaves out a partition as busy if the queue has workers, and its cursor has passed
+ * over 32 offsets since the last survey or lies over 10,000 before the end (Q15).
+ *
  * <p>A worker has a reservation only while a single stream can have its last grant. After a
  * failover, it gets no higher grant until a poll has shown whether it has the reserved record
  * (Q17).
