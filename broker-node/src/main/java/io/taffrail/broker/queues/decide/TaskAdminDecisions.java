@@ -282,7 +282,7 @@ public final class TaskAdminDecisions {
         if (task != null && runs) {
             table.hasten(task);
         } else if (task != null) {
-            workers.beforeCancellation(task);
+            workers.keepKeyDuringAttempt(task);
             table.drop(List.of(task));
         } else if (job.offset() < lane.offset()) {
             int leaderEpoch = lane.schedule.find(job.offset()).orElseThrow().leaderEpoch();

@@ -345,6 +345,7 @@ final class TaskTable {
      */
     void dropFrom(QueuePartitionState lane, long offset) {
         lane.open.tailMap(offset).keySet().forEach(lane.skips::revoke);
+        lane.open.tailMap(offset).values().forEach(workers::keepKeyDuringAttempt);
         drop(lane.open.tailMap(offset).values());
         lane.schedule.remove(offset, Long.MAX_VALUE);
     }

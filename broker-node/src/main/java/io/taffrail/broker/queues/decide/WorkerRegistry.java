@@ -51,7 +51,7 @@ final class WorkerRegistry {
     /** Lost attempts that only their worker has named. They give no right to a late success. */
     private final Set<TaskGrant> claimed = new LinkedHashSet<>();
 
-    /** Keys of cancelled jobs in ordered queues, by the grants of attempts that may still run. */
+    /** Keys of cancelled or reset jobs in ordered queues, by the attempts that may still run. */
     private final Map<TaskGrant, Key> cancelled = new HashMap<>();
 
     private record Key(PartitionId partition, long hash) {}
@@ -277,7 +277,7 @@ final class WorkerRegistry {
     }
 
     /** Lets the next job with the key of a held one wait until that attempt has ended (Q14). */
-    void beforeCancellation(OpenTask task) {
+    void keepKeyDuringAttempt(OpenTask task) {
         if (task.state == StoredTask.State.HELD && task.keyHash != 0) {
             cancelled.put(task.grant, keyOf(task));
         }

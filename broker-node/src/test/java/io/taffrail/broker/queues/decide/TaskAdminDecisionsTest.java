@@ -425,6 +425,25 @@ class TaskAdminDecisionsTest {
     }
 
     @Test
+    void aReplayWaitsForTheHandlerThatStillRunsAJobOfItsKey() {
+        driver = begin(true, 64 << 20);
+        Client first = driver.join(1);
+        driver.append(KEY, KEY);
+        first.settle(DONE);
+        assertThat(job(driver.topic, 1).state()).isEqualTo(State.HELD);
+        Client second = driver.join(2);
+
+        replayFrom(0).run(driver.featureLevel);
+        driver.run();
+        driver.pass(1_000);
+        assertThat(second.offsets()).isEmpty();
+        assertThat(job(driver.topic, 0).state()).isNotEqualTo(State.HELD);
+
+        first.settle(DONE);
+        assertThat(job(driver.topic, 0).state()).isEqualTo(State.HELD);
+    }
+
+    @Test
     void aPostponedJobWaitsThroughAReplayAndHoldsUpItsKey() {
         driver = begin(true, 64 << 20);
         postponeFirst(KEY, KEY, 0);
