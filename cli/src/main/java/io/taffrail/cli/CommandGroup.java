@@ -5,7 +5,10 @@ import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;
 
-/** Command such as {@code topic} with its subcommands, which picocli has not read yet. */
+/**
+ * Holds a command such as {@code topic} with its subcommands, and gives picocli only the subcommand
+ * that the user named. Describing all commands to picocli would slow down every start.
+ */
 public record CommandGroup(Object command, List<Object> subcommands) {
     public static CommandGroup of(Object command, Object... subcommands) {
         return new CommandGroup(command, List.of(subcommands));

@@ -11,8 +11,9 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.ParseResult;
 
 /**
- * Rule for a value that looks like a short option, as in {@code --key -bX3} or {@code --message
+ * Lets an option's value look like a short option, as in {@code --key -bX3} or {@code --message
  * -n}. picocli would refuse it, so each new short option would break scripts that pass such a text.
+ * It also refuses a long option with only one dash, such as {@code -key=abc}.
  */
 final class DashedValues {
     /** No release has taken these for a value, so they mean that the value was forgotten. */

@@ -24,7 +24,10 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Model.OptionSpec;
 import picocli.CommandLine.ParameterException;
 
-/** Finder of the topics, groups or queues that fit at the cursor of a command line. */
+/**
+ * Completes the names of topics, groups and queues for the shell's Tab key, by asking the cluster
+ * for those that fit at the cursor.
+ */
 final class NameCompletion {
     /** Short, because the shell takes no keys meanwhile. */
     private static final Duration PATIENCE = Duration.ofSeconds(2);

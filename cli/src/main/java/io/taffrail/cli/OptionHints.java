@@ -8,7 +8,11 @@ import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.UnmatchedArgumentException;
 
-/** Advice on an unknown option for which a similar spelling would be the wrong suggestion. */
+/**
+ * Suggests what to type instead of an unknown option, where a similar spelling would be the wrong
+ * advice. It knows the options of kcat, rpk, nats and Kafka's scripts, and notices an argument that
+ * was written as an option.
+ */
 final class OptionHints {
     /** Our options for those of kcat, rpk, nats and Kafka's scripts. */
     private static final Map<String, String> OURS =

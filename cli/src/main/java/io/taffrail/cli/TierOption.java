@@ -5,7 +5,10 @@ import io.taffrail.model.tier.TierId;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Converter for the id of a tier. */
+/**
+ * Parses a command-line argument as a tier id: the UUID under which a tiered topic's objects are
+ * kept in the object store.
+ */
 public final class TierOption implements ITypeConverter<TierId> {
     @Override
     public TierId convert(String text) {

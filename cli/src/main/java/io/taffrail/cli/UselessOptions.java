@@ -9,8 +9,9 @@ import java.util.function.BiPredicate;
 import picocli.CommandLine.Model.OptionSpec;
 
 /**
- * Finder of options that have the right form, but would not do what they say. The command refuses
- * them.
+ * Finds command-line options that are well formed but would not do what they say, such as {@code
+ * --bootstrap} for a command that connects to no cluster. The command refuses them instead of
+ * ignoring them.
  */
 final class UselessOptions {
     private static final String WITHOUT_CLUSTER =

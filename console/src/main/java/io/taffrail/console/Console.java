@@ -35,7 +35,11 @@ import org.eclipse.jetty.util.thread.QueuedThreadPool;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Running console: its HTTP server, and its clients of the cluster. Thread-safe. */
+/**
+ * Starts and stops the web console: its HTTP server, and its clients of the cluster. It also
+ * decides from the settings and the listen address whether users must sign in with their own
+ * tokens. Thread-safe.
+ */
 public final class Console implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(Console.class);
     private static final int THREADS = 64;

@@ -20,7 +20,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * Translator of rules and quotas. Reading an invalid one throws {@link IllegalArgumentException}.
+ * Converts access rules, Kafka ACLs, quotas and their changes between the model and protobuf.
+ * Reading an invalid one throws {@code IllegalArgumentException}.
  */
 public final class AccessTranslator {
     private static final String OPERATION = "ACL_OPERATION_";

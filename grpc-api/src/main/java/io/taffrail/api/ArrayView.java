@@ -9,8 +9,8 @@ import java.io.UncheckedIOException;
 import java.nio.ByteBuffer;
 
 /**
- * Access to the array of a {@link ByteString}. Checksums and codecs copy a read-only buffer before
- * they read it, because it hides its array.
+ * Gets at the array inside a {@code ByteString} without copying it. The usual read-only buffer
+ * hides its array, so checksums and compression codecs would copy it before they read it.
  */
 final class ArrayView extends ByteOutput {
     private ByteBuffer lastPart = ByteBuffer.allocate(0);

@@ -22,7 +22,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Translator of backups in the metadata and in the API. Methods that read throw an {@link
+ * Converts the state of backups and their recovery points between the model and protobuf, both for
+ * the cluster's metadata and for the public API. Methods that read throw an {@code
  * IllegalArgumentException} if an id does not have 16 bytes.
  */
 public final class BackupTranslator {

@@ -6,7 +6,10 @@ import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.nio.ByteBuffer;
 
-/** Check of the batches that a reader has received. Thread-safe. */
+/**
+ * Verifies the CRC-32C checksum of a record batch that a reader has received as a protobuf message.
+ * Thread-safe.
+ */
 public final class BatchChecksum {
     private BatchChecksum() {}
 

@@ -4,7 +4,7 @@ package io.taffrail.api;
 import io.taffrail.model.batch.Compression;
 import java.util.Optional;
 
-/** Translator of codecs. */
+/** Converts the name of a compression codec between the model's enum and protobuf's. */
 public final class CompressionTranslator {
     private CompressionTranslator() {}
 

@@ -7,7 +7,10 @@ import io.taffrail.model.batch.RecordBatchLayout;
 import io.taffrail.model.batch.RecordCursor;
 import java.nio.ByteBuffer;
 
-/** Translator of single records from stored entries. */
+/**
+ * Converts one record of a stored batch to the protobuf message {@code ConsumedRecord}, with its
+ * absolute offset and timestamp.
+ */
 public final class ConsumedRecordTranslator {
     private ConsumedRecordTranslator() {}
 

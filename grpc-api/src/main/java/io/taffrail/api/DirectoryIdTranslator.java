@@ -9,7 +9,10 @@ import java.util.Collection;
 import java.util.List;
 import java.util.UUID;
 
-/** Translator of directory ids and process ids, which have 16 bytes. */
+/**
+ * Converts the id of a data directory, and the incarnation id of a process, to and from their 16
+ * bytes in protobuf.
+ */
 public final class DirectoryIdTranslator {
     private DirectoryIdTranslator() {}
 

@@ -4,7 +4,10 @@ package io.taffrail.api;
 import io.taffrail.api.internal.v1.RestoreDowntime;
 import io.taffrail.model.LogDowntime;
 
-/** Translator of the time between a recovery point and its restore. */
+/**
+ * Converts a {@code LogDowntime}, the time between the taking of a backup and its restore, between
+ * the model and protobuf.
+ */
 public final class DowntimeTranslator {
     private DowntimeTranslator() {}
 

@@ -10,8 +10,8 @@ import java.io.IOException;
 import java.io.InputStream;
 
 /**
- * The Fetch method with a parser that reads each response into one array. The records of the
- * batches are views of this array, so they are copied from the network once and not again.
+ * Defines the gRPC method Fetch with a parser that reads each response into one array. The records
+ * of the batches are views of this array, so they are copied from the network once and not again.
  */
 public final class FetchMethod {
     public static final MethodDescriptor<FetchRequest, FetchResponse> METHOD =

@@ -9,7 +9,10 @@ import io.taffrail.model.group.GrantedPosition;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Translator of a member's positions. */
+/**
+ * Converts the positions of a consumer group's member, each an offset in an assigned partition,
+ * between the model and protobuf. It refuses invalid ones with the name of the field.
+ */
 public final class GroupPositionTranslator {
     private GroupPositionTranslator() {}
 

@@ -12,7 +12,10 @@ import io.taffrail.api.v1.QuorumPeer;
 import io.taffrail.api.v1.SharedNodeId;
 import java.util.List;
 
-/** Decision whether a cluster is healthy. */
+/**
+ * Decides whether a cluster is healthy, from the descriptions of the cluster and of its
+ * controllers. It lists each problem that it finds, with advice for the operator.
+ */
 public final class HealthVerdicts {
     public static final HealthProblem NO_CONTROLLER =
             HealthKind.NO_ACTIVE_CONTROLLER.problem(

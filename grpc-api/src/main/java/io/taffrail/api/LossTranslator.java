@@ -5,7 +5,10 @@ import io.taffrail.api.v1.LossCause;
 import io.taffrail.model.cluster.PossibleLoss;
 import java.util.Optional;
 
-/** Translator of the causes of losses. */
+/**
+ * Converts the reason why a partition may have lost records, such as an unclean election, between
+ * the model and protobuf.
+ */
 public final class LossTranslator {
     private LossTranslator() {}
 

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Translator of the cluster's metadata in the controllers' feed, log and snapshots. */
+/**
+ * Converts the cluster's metadata and its changes between the model and protobuf, for the
+ * controllers' feed to the brokers, their log and their snapshots.
+ */
 public final class MetadataTranslator {
     private MetadataTranslator() {}
 

@@ -10,7 +10,10 @@ import io.taffrail.model.batch.BatchFullException;
 import io.taffrail.model.batch.RecordBatchBuilder;
 import java.nio.ByteBuffer;
 
-/** Translator that adds plain records to a batch. */
+/**
+ * Adds a record that a client sent as a single protobuf message, {@code NewRecord}, to a batch that
+ * is being built.
+ */
 public final class NewRecordTranslator {
     private NewRecordTranslator() {}
 

@@ -5,7 +5,10 @@ import io.taffrail.api.v1.Position;
 import io.taffrail.model.LogPosition;
 import java.util.OptionalInt;
 
-/** Translator of positions in a log. */
+/**
+ * Converts a position in a log, which is an offset with an optional leader epoch, between the model
+ * and protobuf.
+ */
 public final class PositionTranslator {
     private PositionTranslator() {}
 

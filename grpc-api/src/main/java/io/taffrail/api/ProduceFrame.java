@@ -19,9 +19,10 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Encoded ProduceRequest. A batch is written in its stored layout, which is valid protobuf and the
- * layout that its checksum covers. So the producer's checksum reaches every reader, and the records
- * are not copied into a message first.
+ * Encodes a ProduceRequest for gRPC without building a protobuf message for its batch. A batch is
+ * written in its stored layout, which is valid protobuf and the layout that its checksum covers. So
+ * the producer's checksum reaches every reader, and the records are not copied into a message
+ * first.
  */
 public final class ProduceFrame {
     /** The Produce method with frames as requests. */

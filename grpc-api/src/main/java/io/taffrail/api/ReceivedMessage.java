@@ -23,9 +23,9 @@ import java.util.List;
 import java.util.function.IntPredicate;
 
 /**
- * Message in the bytes that were received. They are read once, into an array of exactly their size
- * or into memory of the caller. Records and entries are views of these bytes, so they are not
- * copied again. Only a message in an array can be parsed as a whole; see {@link #copy}.
+ * Holds the unparsed bytes of a received gRPC message. They are read once, into an array of exactly
+ * their size or into memory of the caller. Records and entries are views of these bytes, so they
+ * are not copied again. Only a message in an array can be parsed as a whole; see {@link #copy}.
  */
 public final class ReceivedMessage {
     /** Size of the pieces in which a stream without buffers is read into direct memory. */

@@ -9,8 +9,8 @@ import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.ProducedBatch;
 
 /**
- * Translator of batches from producers. It does not look into the records: {@link
- * io.taffrail.model.batch.BatchValidator} decides whether a batch may be appended.
+ * Converts a producer's record batch between protobuf and the model. It does not look into the
+ * records: {@code BatchValidator} decides whether a batch may be appended.
  */
 public final class RecordBatchTranslator {
     private RecordBatchTranslator() {}

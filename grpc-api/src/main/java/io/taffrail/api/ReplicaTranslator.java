@@ -6,7 +6,10 @@ import io.taffrail.model.cluster.ReplicaEntry;
 import io.taffrail.model.cluster.ReplicaFault;
 import java.util.List;
 
-/** Translator of replicas and their faults. */
+/**
+ * Converts the metadata of a partition's replica, and its fault, such as a corrupt or lost log,
+ * between the model and protobuf.
+ */
 public final class ReplicaTranslator {
     private ReplicaTranslator() {}
 

@@ -12,9 +12,10 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * ProduceRequest that ends with its only batch, in the stored layout, and whose records stay where
- * they are. Protobuf parses only the other fields, because it would copy records that are not in
- * the same array. Immutable, as long as the memory of the records is.
+ * Splits a ProduceRequest into its batch and its other fields, so that the records are not copied.
+ * This works only if the request ends with its only batch, in the stored layout. Protobuf parses
+ * only the other fields, because it would copy records that are not in the same array. Immutable,
+ * as long as the memory of the records is.
  */
 public final class SplitRequest {
     private final byte[] fields; // ends with the header of the batch

@@ -24,8 +24,10 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Translator of the tiers in the metadata, in commands and in manifests. Methods that read throw an
- * {@link IllegalArgumentException} if an id does not have 16 bytes.
+ * Converts the state of tiered storage, such as what a partition has uploaded to the object store,
+ * between the model and protobuf. The metadata, the controllers' commands and the manifests use
+ * these messages. Methods that read throw an {@code IllegalArgumentException} if an id does not
+ * have 16 bytes.
  */
 public final class TierTranslator {
     private TierTranslator() {}

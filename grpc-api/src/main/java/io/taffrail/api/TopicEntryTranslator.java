@@ -13,7 +13,10 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 
-/** Translator of topics and partitions. */
+/**
+ * Converts the entries of topics and partitions in the cluster's metadata between the model and
+ * protobuf.
+ */
 final class TopicEntryTranslator {
     private TopicEntryTranslator() {}
 

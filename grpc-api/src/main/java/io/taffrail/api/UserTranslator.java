@@ -17,7 +17,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** Translator of users. Reading an invalid one throws {@link IllegalArgumentException}. */
+/**
+ * Converts users and their SCRAM password verifiers between the model and protobuf. It also leaves
+ * out what listings and the audit log must not show. Reading an invalid user throws {@code
+ * IllegalArgumentException}.
+ */
 public final class UserTranslator {
     private UserTranslator() {}
 

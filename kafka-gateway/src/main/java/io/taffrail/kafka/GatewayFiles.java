@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Certificates and the token of a gateway, which are read again when their files change.
- * Thread-safe.
+ * Loads the certificates and the token of a Kafka gateway that runs in its own process, and reads
+ * them again when their files change. If the new files cannot be used, it keeps the earlier
+ * content. Thread-safe.
  */
 final class GatewayFiles {
     private static final Logger LOG = LoggerFactory.getLogger(GatewayFiles.class);

@@ -5,7 +5,8 @@ import io.netty.handler.ssl.SslContext;
 import java.util.Optional;
 
 /**
- * TLS of both sides of a separate gateway.
+ * Holds the two TLS contexts of a Kafka gateway that runs in its own process: one for Kafka's
+ * clients, and one for its connections to the cluster.
  *
  * @param listener present if clients need TLS and a sign-in
  */

@@ -52,7 +52,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Running gateway, in a process of its own or in that of a node. It stores nothing. Thread-safe.
+ * Starts and stops a gateway, which lets Kafka's clients use the cluster by serving Kafka's
+ * protocol. It runs in a process of its own or in that of a node, and stores nothing itself.
+ * Thread-safe.
  */
 public final class KafkaGateway implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(KafkaGateway.class);

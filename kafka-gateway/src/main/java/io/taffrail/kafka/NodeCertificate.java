@@ -11,7 +11,10 @@ import java.security.cert.X509Certificate;
 import java.util.function.Supplier;
 import javax.net.ssl.X509TrustManager;
 
-/** TLS context of a listener with the certificate that its node shows at present. Thread-safe. */
+/**
+ * Supplies the TLS context for a Kafka listener inside a node. It uses the node's current
+ * certificate, and builds a new context when that changes. Thread-safe.
+ */
 final class NodeCertificate implements Supplier<SslContext> {
     private final Supplier<TlsIdentity> shown;
     private final boolean asksForCertificate;

@@ -6,8 +6,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Rate-limited warning about a nearly spent limit that all clients share. docs/reference/limits.md
- * lists these budgets. Thread-safe.
+ * Decides when to warn that a budget, which is a limit that all clients share, is nearly used up:
+ * from 80 %, and at most every ten minutes. docs/reference/limits.md lists these budgets.
+ * Thread-safe.
  */
 public final class BudgetWarning {
     /** Use from which a process warns. The alert TaffrailBudgetNearlySpent has the same. */

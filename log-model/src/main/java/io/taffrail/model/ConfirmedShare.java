@@ -2,8 +2,9 @@
 package io.taffrail.model;
 
 /**
- * Records of one transaction in one partition, as its leader has confirmed them (T3). Offset and
- * epoch identify the last record, so a later leader can see whether it has the same ones (T7).
+ * Sums up the records that one transaction wrote to one partition (its share), as the partition's
+ * leader has confirmed them (T3). Offset and epoch identify the last record, so a later leader can
+ * see whether it has the same records (T7).
  */
 public record ConfirmedShare(int recordCount, long lastOffset, int leaderEpoch) {
     /** Share of a transaction that has committed nothing in the partition. */

@@ -12,8 +12,9 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * One occurrence of a {@link LogError}, with everything that clients receive about it. Immutable.
- * {@code StatusTranslator} in {@code grpc-api} converts it to a gRPC status and back.
+ * Describes why a request failed: a {@code LogError}, with everything that clients receive about
+ * it. It serves all errors of the API, not only those of a log. Immutable. {@code StatusTranslator}
+ * in {@code grpc-api} converts it to a gRPC status and back.
  *
  * @param message text for people: what was expected and what was found
  * @param metadata values for keys from {@link LogError#metadataKeys()}, in order of insertion

@@ -5,8 +5,9 @@ import java.util.HexFormat;
 import java.util.List;
 
 /**
- * Escapes for text that is shown to people. Clients choose names such as group ids, which must not
- * drive a terminal, forge a line, or reverse the text around them.
+ * Escapes the control characters in text that is shown to people. Clients choose names such as
+ * group ids, which must not be able to control a terminal, forge a line, or reverse the text around
+ * them.
  */
 public final class PlainText {
     private PlainText() {}

@@ -15,8 +15,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Files with the aborted ranges of a log's segments. Their headers stay in memory while the heap
- * has room, like the indexes of closed segments. Not thread-safe.
+ * Loads, truncates and deletes the files beside a log's segments that list the offset ranges of
+ * aborted transactions. Their headers stay in memory while the heap has room, like the indexes of
+ * closed segments. Not thread-safe.
  */
 final class AbortFiles {
     private final SegmentContext context;

@@ -11,7 +11,10 @@ import io.taffrail.model.batch.RecordBatchLayout;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Rebuild of a missing block of aborted ranges from verified entries. Takes no lock. */
+/**
+ * Rebuilds a missing block of the index of aborted transactions, by reading and verifying the log's
+ * batches and their markers. Takes no lock.
+ */
 final class AbortRebuild {
     private static final int READ_BYTES = 128 << 10;
 

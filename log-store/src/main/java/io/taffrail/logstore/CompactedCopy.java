@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * File with what compaction keeps of neighbouring segments, or what a trim has left of one. It
- * spares the disk's reserve. For one thread.
+ * Writes the file that will replace one or more neighbouring segments, with the records that
+ * compaction keeps or that a trim has left. It does not use the disk's reserve. For one thread.
  */
 final class CompactedCopy {
     private static final Logger LOG = LoggerFactory.getLogger(CompactedCopy.class);

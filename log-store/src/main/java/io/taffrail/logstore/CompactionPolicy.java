@@ -4,7 +4,8 @@ package io.taffrail.logstore;
 import java.time.Duration;
 
 /**
- * Settings for how long closed segments may wait for their compaction (P22).
+ * Says how long closed segments may wait before they are compacted: until enough of the log is new,
+ * or until their records are too old (P22).
  *
  * @param minDirtyRatio share of the closed bytes that must be new for a pass to be due, from 0 to 1
  * @param maxLag time after its append in which a record of a closed segment is compacted in any

@@ -13,10 +13,12 @@ import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantReadWriteLock;
 
 /**
- * File access of one log, which ends with that log. Its directory may then be deleted, renamed or
- * used by another log, while a round of fsync or a compaction is still running. Their next access
- * by name throws a {@link LogFailedException}, so they end as in a crash. Open files stay usable,
- * and the fence waits for no fsync. Thread-safe.
+ * Wraps the file system for one log, and cuts off that log's access once it is closed. Its
+ * directory may then be deleted, renamed or used by another log, while a round of fsync or a
+ * compaction is still running. Their next access by name throws a {@code LogFailedException}, so
+ * they end as in a crash.
+ *
+ * <p>Open files stay usable, and the fence waits for no fsync. Thread-safe.
  */
 final class FencedFiles implements FileSystem {
     /** Kinds of access, from least to most. */

@@ -15,8 +15,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Append of a run of entries from the leader. Both checksums and the order of offsets and epochs
- * are checked before a byte is written. Offsets have gaps where the leader compacted (P22).
+ * Checks the batches that a follower has received from its leader, and prepares them for one append
+ * to its log. Both checksums and the order of offsets and epochs are checked before a byte is
+ * written. Offsets have gaps where the leader compacted (P22).
  */
 final class FollowerAppend {
     private final TopicPartition partition;

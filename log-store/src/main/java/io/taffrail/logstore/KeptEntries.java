@@ -29,8 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Entries that a repair has taken out of a log, until the log has them again (P19). They may be the
- * last intact copy, because the leader finds its own damage only when it sends that entry.
+ * Sets batches aside when a repair truncates a damaged log, and keeps them until the log has them
+ * again (P19). They may be the last intact copy, because the leader finds its own damage only when
+ * it sends that batch.
  *
  * <p>Whole segments are renamed, so keeping them needs room only for the end of one segment. After
  * a crash, the log may still have entries that are kept too. Thread-safe, but only one thread at a

@@ -10,7 +10,10 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
 
-/** View of a log for code that copies its closed segments to another place. Thread-safe. */
+/**
+ * Gives code that copies a log's closed segments elsewhere what it needs to know: the list of
+ * segments, and the producer state at the end of each. It copies nothing itself. Thread-safe.
+ */
 public final class LogExport {
     private final PartitionLog log;
 

@@ -17,8 +17,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.ReentrantLock;
 
 /**
- * Lock of a log, and the reasons why the log rejects changes: it is closed, an I/O error happened,
- * or it is damaged and awaits repair.
+ * Runs the changes of a log under its lock, and rejects them if the log is closed, has had an I/O
+ * error, or is damaged and awaits repair. It also times each change, and tells its owner about
+ * failures and damage.
  */
 final class LogGuard {
     interface Change {

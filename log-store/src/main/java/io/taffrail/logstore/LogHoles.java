@@ -21,7 +21,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Search of a closed log for the places where entries are damaged or missing. Not thread-safe. */
+/**
+ * Scans a closed log for holes, which are the places where batches are damaged or missing. It also
+ * finds overlapping segments, and transactions without an intact commit or abort marker. Not
+ * thread-safe.
+ */
 final class LogHoles {
     /**
      * Bytes of a segment that are no entries, and the offsets that belong there. Either may be

@@ -13,8 +13,9 @@ import java.util.List;
 import java.util.OptionalLong;
 
 /**
- * Directory of a log after recovery, from which a {@link PartitionLog} is built. Only the thread
- * that opens the log uses it.
+ * Does the first part of opening a partition's log: it creates or checks the directory, runs crash
+ * recovery, and holds the result from which a {@code PartitionLog} is built. Only the thread that
+ * opens the log uses it.
  *
  * @param files access to the directory, which passes through {@code fence}
  * @param names files that the directory had before the recovery

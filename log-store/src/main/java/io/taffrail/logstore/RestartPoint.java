@@ -4,7 +4,8 @@ package io.taffrail.logstore;
 import java.nio.ByteBuffer;
 
 /**
- * Point in the leader's log where a replica without entries begins to copy (P19, P23).
+ * Tells a replica with an empty log at which offset of the leader's log it begins to copy, and
+ * gives it the producer state at that offset (P19, P23).
  *
  * @param offset base offset of the first entry with an offset at or above the log start
  * @param producers producer state as of {@code offset}, encoded by {@link

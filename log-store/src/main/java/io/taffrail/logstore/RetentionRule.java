@@ -7,7 +7,8 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Limits of age and size, and the records that they delete. Pure.
+ * Computes the offset at which a log starts after its retention limits, by age and by size, have
+ * deleted the oldest parts. Pure.
  *
  * @param age time that a piece is kept after its last append; empty means forever
  * @param bytes size that is kept; empty means no limit

@@ -17,7 +17,11 @@ import io.taffrail.model.batch.TransactionMarkers;
 import java.util.List;
 import java.util.Optional;
 
-/** Checks of a transaction's batch, before a leader appends it. They need the log's lock. */
+/**
+ * Decides whether a leader may append a batch of a transaction. It refuses batches that exceed the
+ * limits on transactions, and retries that it cannot safely treat as duplicates. The checks need
+ * the log's lock.
+ */
 final class TransactionCheck {
     private TransactionCheck() {}
 

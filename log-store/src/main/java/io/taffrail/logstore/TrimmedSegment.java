@@ -15,9 +15,10 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * First segment of a log, of which a trim has deleted at least half. A copy of the rest replaces
- * it, so that the log looks as if a segment had begun at the entry with the log start. This never
- * writes more than it frees. For the thread that compacts the log.
+ * Frees disk space after a trim has moved the log start offset past at least half of the first
+ * segment. A copy of the rest replaces that segment, so that the log looks as if a segment had
+ * begun at the entry with the log start. This never writes more than it frees. For the thread that
+ * compacts the log.
  */
 final class TrimmedSegment {
     /** Fewer deleted bytes are not worth the fsyncs. */

@@ -39,8 +39,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Controller in this process. Its services start at once. Its member of the Raft group starts as
- * soon as there is a group. Thread-safe.
+ * Starts, runs and stops the controller in this process. Its gRPC services start at once. Its
+ * member of the controllers' Raft group starts as soon as that group has been formed. Thread-safe.
  */
 public final class ControllerNode implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(ControllerNode.class);

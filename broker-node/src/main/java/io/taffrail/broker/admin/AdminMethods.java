@@ -50,7 +50,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 
-/** AdminService. Every method has a handler in a subpackage or in {@code backups.restore}. */
+/**
+ * Assembles the gRPC service AdminService, by connecting each of its methods to a handler in a
+ * subpackage or in {@code backups.restore}. It also assembles SizeService, which measures
+ * partitions and disks for the active controller.
+ */
 public final class AdminMethods {
     private final TopicChangeMethods changes;
     private final TopicDeletion topicDeletion;

@@ -17,7 +17,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Findings of one broker about backups and restores, for operators. Thread-safe. */
+/**
+ * Finds the problems and notices about backups and restores that one broker adds to the cluster's
+ * health, such as a backup that is too old or a restore that has stalled. It also tells the age of
+ * the newest backup. Thread-safe.
+ */
 public final class BackupHealth {
     private static final int OLD_INTERVALS = 3;
     private static final long NEVER = Long.MIN_VALUE;

@@ -47,8 +47,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Backups of one broker: BackupService, and the tick that steps its parts. It does nothing in a
- * cluster that has never had a backup or a restore. Thread-safe.
+ * Assembles the backup feature of one broker and serves BackupService. Its timer drives the taking
+ * and expiry of backups (recovery points), and tells the controllers which restored partitions have
+ * all their records. It does nothing in a cluster that has never had a backup or a restore.
+ * Thread-safe.
  */
 public final class BrokerBackups implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(BrokerBackups.class);

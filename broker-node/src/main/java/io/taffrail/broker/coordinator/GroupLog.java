@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Supplier;
 
-/** Reader and builder of batches in the log of a coordinator. */
+/**
+ * Turns a coordinator's changes into record batches for its partition of {@code __groups}, and
+ * reads that partition back to rebuild the state of its groups, transactions and queues.
+ */
 final class GroupLog {
     /** Maximum size of a batch, which the topic's {@code max.message.bytes} allows. */
     static final int MAX_BATCH_BYTES = 4 << 20;

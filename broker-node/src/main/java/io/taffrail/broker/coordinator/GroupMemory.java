@@ -13,7 +13,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
 
-/** Account of the memory that consumer groups occupy on this broker (G18). Thread-safe. */
+/**
+ * Counts the heap that the coordinators on this broker use for stored groups, transactional
+ * producers (writers), members and requests in progress (G18). It refuses requests when their part
+ * of the limit is full, and tells each decision how much room is left. Thread-safe.
+ */
 public final class GroupMemory {
     private final GroupLimits limits;
     private final long[] requestBytesByPartition = new long[GroupTopic.PARTITIONS];

@@ -14,7 +14,11 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** Questions about the state of a {@link GroupCoordinator}, which decide nothing. Thread-safe. */
+/**
+ * Lets callers read the state of a {@link GroupCoordinator} without changing it, and wait until the
+ * partitions have confirmed the markers of ended transactions. {@link #read} answers only once the
+ * state that it saw is committed. Thread-safe.
+ */
 public final class GroupReads {
     private final CoordinatorLoop loop;
     private final CoordinatorEnvironment environment;

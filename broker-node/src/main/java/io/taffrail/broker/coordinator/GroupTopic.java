@@ -30,7 +30,11 @@ import java.util.concurrent.CompletableFuture;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Internal topic that holds the state of all consumer groups. Thread-safe. */
+/**
+ * Manages {@code __groups}, the internal topic that holds the state of all consumer groups, queues
+ * and transactions. It says which partition holds a group, creates the topic when it is first
+ * needed, and adds replicas once there are enough brokers. Thread-safe.
+ */
 public final class GroupTopic {
     private static final Logger LOG = LoggerFactory.getLogger(GroupTopic.class);
 

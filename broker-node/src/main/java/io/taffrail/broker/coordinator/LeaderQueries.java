@@ -32,8 +32,9 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Questions to the leaders of partitions, through ListOffsets. Each leader gets its own request, so
- * that one without an answer delays no others. Thread-safe.
+ * Looks up offsets for the coordinators, such as a log's start or end, by sending ListOffsets to
+ * the partitions' leaders. Each leader gets its own request, so that one that does not answer
+ * delays no others. Thread-safe.
  */
 public final class LeaderQueries {
     /** Time after which a leader counts as not answering. */

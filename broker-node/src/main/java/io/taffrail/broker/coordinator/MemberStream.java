@@ -7,8 +7,8 @@ import io.taffrail.broker.coordinator.GroupAccess.Listener;
 import java.util.concurrent.Executor;
 
 /**
- * Stream of a member as its coordinator sees it. The coordinator's thread sends, and any thread may
- * close it.
+ * Delivers a coordinator's responses and heartbeats to one member of a consumer group, until the
+ * member's stream ends. The coordinator's thread sends, and any thread may close it.
  */
 public final class MemberStream {
     private final Listener listener;

@@ -9,8 +9,8 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Event with the receiver of its reply, if a caller waits for one, or with the memory of a member's
- * request.
+ * An event that waits for the coordinator's decision. It carries the callback for the reply if a
+ * caller waits for one, or the memory that a member's request has reserved.
  */
 record WaitingEvent(
         CoordinatorEvent event,

@@ -7,7 +7,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Order and length of the lists of writers that clients get. */
+/**
+ * Sorts, shortens and pages the lists of transactional producers (writers) that clients get. A
+ * response has at most 1,000 of them.
+ */
 public final class WriterLists {
     private static final int MAX_DESCRIBED = 1_000;
 

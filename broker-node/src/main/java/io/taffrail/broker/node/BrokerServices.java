@@ -58,7 +58,10 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 
-/** gRPC services of a broker, for clients and other brokers. */
+/**
+ * Creates and connects the gRPC services of a broker, for clients and other brokers, and starts
+ * their background work.
+ */
 final class BrokerServices implements AutoCloseable {
 
     private final BrokerContext setting;

@@ -12,7 +12,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Metadata of the cluster, and connections to its other nodes.
+ * Holds what ties a broker to its cluster: its copy of the metadata, its connections to the
+ * controllers and other brokers, the forwarding of requests, and the cluster's clock.
  *
  * @param controllers connections to the controllers
  * @param cluster metadata in effect on this broker

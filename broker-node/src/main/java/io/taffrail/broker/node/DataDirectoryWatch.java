@@ -14,9 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Periodic check of the data directory's disk: how full it is, and whether its free space is below
- * the reserve. Also deletes strays, and keeps the spare file. Other threads may read the last
- * result.
+ * Checks periodically how full the data directory's disk is, and whether its free space is below
+ * the reserve. It also deletes stray logs, which the cluster no longer places on this broker, and
+ * keeps the reserve's spare file filled. Other threads may read the last result.
  */
 final class DataDirectoryWatch implements DirectoryReport {
     private static final Logger LOG = LoggerFactory.getLogger(DataDirectoryWatch.class);

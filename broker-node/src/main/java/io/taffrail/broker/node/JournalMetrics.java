@@ -7,7 +7,10 @@ import io.taffrail.logstore.journal.Journal;
 import io.taffrail.logstore.journal.JournalStatus;
 import java.util.Locale;
 
-/** Metrics of a broker's journal. */
+/**
+ * Registers the metrics of a broker's journal, which lets many logs share one fsync: its state, its
+ * used size and its capacity.
+ */
 final class JournalMetrics {
     private JournalMetrics() {}
 

@@ -13,8 +13,8 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Function;
 
 /**
- * Server of Kafka's protocol in a node's process. The command line supplies it, so it reaches the
- * node only through the public API.
+ * Lets a node start, watch and stop the Kafka gateway that runs in its process. The command line
+ * supplies the implementation, so the gateway reaches the node only through the public API.
  */
 public interface KafkaPort extends AutoCloseable {
     /**

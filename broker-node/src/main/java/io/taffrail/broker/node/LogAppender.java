@@ -8,7 +8,10 @@ import java.io.OutputStream;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** Appender that writes to the console through a {@link LogOutput}. Thread-safe. */
+/**
+ * Logback appender that writes the node's diagnostic messages to stderr through a {@link
+ * LogOutput}, so that an output that hangs cannot stop the node. Thread-safe.
+ */
 public final class LogAppender extends ConsoleAppender<ILoggingEvent> {
     private final ExecutorService writer =
             Executors.newSingleThreadExecutor(

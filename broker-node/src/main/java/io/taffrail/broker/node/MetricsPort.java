@@ -10,7 +10,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.Optional;
 
-/** HTTP server with the metrics of a process that is no node. */
+/**
+ * Serves Prometheus metrics over HTTP for a process that is neither a broker nor a controller, and
+ * so lacks a node's HTTP server.
+ */
 public final class MetricsPort implements AutoCloseable {
     private final PrometheusMeterRegistry registry =
             new PrometheusMeterRegistry(PrometheusConfig.DEFAULT);

@@ -7,10 +7,10 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Time for which this process remembers the address of a host name. A node that is restarted in a
- * container often has another address under the same name. With Java's default of 30 s, the other
- * nodes use the old address for that long, and the controllers may lose their majority during a
- * rolling restart.
+ * Shortens the time for which this process caches DNS lookups to 2 s, unless the operator chose
+ * another time. A node that is restarted in a container often has another address under the same
+ * name. With Java's default of 30 s, the other nodes use the old address for that long, and the
+ * controllers may lose their majority during a rolling restart.
  */
 final class NameLookups {
     private static final String FOUND = "networkaddress.cache.ttl";

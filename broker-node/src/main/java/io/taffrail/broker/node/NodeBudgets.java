@@ -9,7 +9,10 @@ import io.taffrail.model.cluster.MetadataVersion;
 import io.taffrail.model.cluster.ReplicaLimits;
 import java.util.function.Supplier;
 
-/** Sources of the use of each {@link SharedLimit}. */
+/**
+ * Tells the {@code SharedLimitMonitor} how to measure the use of each {@link SharedLimit} on
+ * replicas, access rules, producers, transactions and groups.
+ */
 final class NodeBudgets {
     private NodeBudgets() {}
 

@@ -18,7 +18,8 @@ import io.taffrail.tier.store.StoreSettings;
 import java.util.function.Function;
 
 /**
- * Environment of a node, which simulations replace.
+ * Holds the parts of a node that simulations replace: its disk, clock, network and object store,
+ * and the rules by which it decides. A real node uses {@link #LOCAL}.
  *
  * @param files file system of the data directory; Raft does not use it
  * @param machine locks directories, and knows whether the kernel was restarted

@@ -23,8 +23,10 @@ import java.util.UUID;
 import java.util.function.Consumer;
 
 /**
- * Steps of a recovery on the data directory of one stopped node (P24). The directory is locked
- * until this object is closed. Each exception has a message for the operator. Not thread-safe.
+ * Rebuilds a cluster from its surviving nodes, by working on the data directory of one stopped node
+ * (P24). Its steps are to report what the node has, to plan the recovery from all reports, and to
+ * make the node part of the recovered cluster. The directory is locked until this object is closed,
+ * and each exception has a message for the operator. Not thread-safe.
  */
 public final class NodeRecovery implements Closeable {
     private final StoppedDirectory directory;

@@ -32,9 +32,9 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
- * Follower as readers see it, in one leader epoch. It serves while its subscription lasts and it
- * has all that its leader has committed (P27). The stable offset and the aborted ranges follow from
- * its own entries (T12). Thread-safe.
+ * Lets consumers read from a follower replica, in one leader epoch. The follower serves them while
+ * its subscription to the leader lasts and it has all that the leader has committed (P27). The
+ * stable offset and the aborted ranges follow from its own entries (T12). Thread-safe.
  */
 final class FollowerReads implements ReadableReplica {
     private static final long NO_SUBSCRIPTION = -1;

@@ -17,8 +17,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repair of a log before its replica leads, when no other replica can fill it (P19). The metadata
- * thread decides, and {@link #run} is one of its {@link MetadataDiskTasks}.
+ * Makes a faulty log usable before its replica leads, when no other replica can fill it (P19). It
+ * removes the damaged records once an operator has accepted their loss, or creates an empty log if
+ * the replica was elected without one. The metadata thread decides, and {@link #run} is one of its
+ * {@link MetadataDiskTasks}.
  */
 final class LeaderSalvage {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderSalvage.class);

@@ -37,8 +37,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Directories of this broker's logs. Finds and creates them, and sets them aside (P4). Safe for
- * several threads, each with its own partition.
+ * Opens, creates and deletes the logs of this broker's replicas, and sets aside the directories of
+ * those that no longer belong here. It also notices that a log is lost, because an empty one in its
+ * place would be taken for the complete one (P4). Safe for several threads, each with its own
+ * partition.
  */
 public final class ReplicaLogs {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaLogs.class);

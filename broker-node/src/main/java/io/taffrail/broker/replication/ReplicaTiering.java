@@ -18,7 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tiers of the replicas, as the metadata says. The metadata thread decides, and the methods that
+ * Connects each replica of a tiered topic to its tier, the records in the object store, as the
+ * metadata says, and notes that tier in the log's directory. It also restarts a log that does not
+ * continue the records in the object store (S8). The metadata thread decides, and the methods that
  * block are its {@link MetadataDiskTasks}.
  */
 final class ReplicaTiering {

@@ -17,8 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Verification of all logs, one after the other, in small turns. The logs report their damage
- * themselves (P19). A restart continues at the stored position. For one thread at a time.
+ * Reads and verifies all logs of a broker, one after the other and a few MiB at a time, to find
+ * damage on the disk. The logs report their damage themselves (P19). It stores its progress in a
+ * file, so that a restart continues there. For one thread at a time.
  */
 public final class ScrubRound {
     private static final Logger LOG = LoggerFactory.getLogger(ScrubRound.class);

@@ -5,8 +5,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Count of the memory of audit lines that wait for the writer. One principal gets a quarter of it,
- * so that it cannot push out the lines of others. Thread-safe.
+ * Limits the memory of audit log lines that are not written yet. One principal gets a quarter of
+ * the limit, so that it cannot push out the lines of others. Thread-safe.
  */
 final class AuditBacklog {
     private final long limitBytes;

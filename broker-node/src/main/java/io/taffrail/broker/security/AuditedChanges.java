@@ -10,8 +10,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Parts of a group's frequent requests that the audit log records as changes, for the entries of
- * {@link MethodTable}. Pure.
+ * Picks what the audit log records of a consumer group's frequent requests: taking or returning a
+ * lease, and offset commits from outside the group. Ordinary commits and lease renewals are left
+ * out. {@link MethodTable} uses these pure functions.
  */
 final class AuditedChanges {
     private AuditedChanges() {}

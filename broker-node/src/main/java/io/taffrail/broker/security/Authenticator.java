@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 import javax.net.ssl.SSLSession;
 
 /**
- * Finder of a caller's identity. A token counts before a certificate, because the certificate may
- * be that of a proxy. Thread-safe.
+ * Identifies the caller of an RPC by its password, JSON Web Token or client certificate. A token
+ * takes precedence over a certificate, because the certificate may be that of a proxy. Thread-safe.
  */
 final class Authenticator implements AutoCloseable {
     private static final String BEARER = "Bearer ";

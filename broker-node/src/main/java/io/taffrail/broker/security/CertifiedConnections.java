@@ -28,9 +28,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Open connections of a node, in both directions and on all ports, which end when the CA of the
- * other side's certificate leaves tls.ca (U10). Any thread may add one, and one thread reviews
- * them.
+ * Closes open TLS connections when the CA of the other side's certificate is removed from tls.ca
+ * (U10). It tracks a node's connections in both directions and on all ports. Any thread may add
+ * one, and one thread reviews them.
  */
 final class CertifiedConnections {
     private static final Logger LOG = LoggerFactory.getLogger(CertifiedConnections.class);

@@ -35,9 +35,10 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Function;
 
 /**
- * Call of an identified client. Checks permissions and quota before the handler sees a request, and
- * ends the call when they are gone. On the connection's event loop, unless a comment says
- * otherwise.
+ * Enforces permissions and quotas on one gRPC call of an authenticated client, and writes its
+ * refusals and administrative changes to the audit log. It checks each request before the handler
+ * sees it, and ends the call if the client loses a permission. Runs on the connection's event loop,
+ * unless a comment says otherwise.
  */
 final class CheckedCall<Q, R> extends ServerCall.Listener<Q> {
     /** Limit of the permissions that one stream remembers. */

@@ -14,7 +14,10 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 import javax.net.ssl.X509TrustManager;
 
-/** Finder of the callers that client certificates prove. Thread-safe. */
+/**
+ * Identifies a caller by its TLS client certificate (mTLS): maps the certificate to a principal,
+ * and refuses one that is missing, expired or not trusted. Thread-safe.
+ */
 record ClientCertificates(
         SecurityConfig config, Supplier<X509TrustManager> authorities, Clock clock) {
     /** Returns the caller of a session whose handshake has checked the chain. */

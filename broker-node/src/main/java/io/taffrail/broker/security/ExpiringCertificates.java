@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Subjects of clients whose certificates expire soon. Only accepted certificates count, because
- * anybody can invent a refused one. Thread-safe.
+ * Logs a warning for clients whose certificates expire soon, and counts their subjects for a
+ * metric. Only accepted certificates count, because anybody can invent a refused one. Thread-safe.
  */
 final class ExpiringCertificates {
     private static final Logger LOG = LoggerFactory.getLogger(ExpiringCertificates.class);

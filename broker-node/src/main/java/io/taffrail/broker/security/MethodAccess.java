@@ -11,7 +11,8 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * Entry of the {@link MethodTable}.
+ * Says for one RPC who may call it, what the audit log records of it, and which quota its bytes
+ * count against. It is an entry of the {@link MethodTable}.
  *
  * @param needs returns the permissions that one request needs
  * @param nodesOnly whether the method belongs to an internal service

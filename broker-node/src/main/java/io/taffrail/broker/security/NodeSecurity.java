@@ -43,8 +43,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Security of one node, assembled. Reads changed certificates and reviews the open calls.
- * Thread-safe.
+ * Assembles a node's TLS, authentication, authorization, quotas and audit log. It also reloads
+ * changed certificates, and regularly checks that open calls are still allowed. Thread-safe.
  */
 public final class NodeSecurity implements AutoCloseable {
     private static final Logger LOG = LoggerFactory.getLogger(NodeSecurity.class);

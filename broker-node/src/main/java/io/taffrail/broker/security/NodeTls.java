@@ -18,7 +18,8 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.X509TrustManager;
 
 /**
- * TLS contexts of a node, from one state of its files.
+ * Loads a node's certificates, checks that handshakes with them work, and holds the TLS contexts
+ * for its API, Raft and HTTP connections. One instance reflects one state of the files.
  *
  * @param own certificate of the node
  * @param shown certificate that clients see

@@ -13,8 +13,9 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Metrics of the time that callers wait. A quota has one series for each rate while it exists,
- * because there is no limit to the principals that it matches. Thread-safe.
+ * Publishes metrics of the time that quotas make callers wait. A quota has one series for each of
+ * its rates while it exists. There is no series for each principal, because a quota can match any
+ * number of them. Thread-safe.
  */
 final class QuotaDelays {
     private record Series(NamePattern principals, PrincipalThrottle.Rate rate) {}

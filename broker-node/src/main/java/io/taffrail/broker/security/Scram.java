@@ -9,7 +9,10 @@ import java.security.MessageDigest;
 import javax.crypto.SecretKeyFactory;
 import javax.crypto.spec.PBEKeySpec;
 
-/** Checks of passwords and keys against the verifiers of SCRAM (RFC 5802). */
+/**
+ * Derives SCRAM's client key from a password, and checks such a key against a user's stored
+ * verifier (RFC 5802).
+ */
 final class Scram {
     private Scram() {}
 

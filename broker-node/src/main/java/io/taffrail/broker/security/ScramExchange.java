@@ -18,8 +18,8 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Server's side of one exchange of SCRAM, after the client's first message. No refusal repeats the
- * client's text. Immutable.
+ * Runs the server's side of one SCRAM authentication: answers the client's first message, and
+ * checks the proof in its last one. No refusal repeats the client's text. Immutable.
  */
 final class ScramExchange {
     private static final int MAX_CHARACTERS = 2_000;

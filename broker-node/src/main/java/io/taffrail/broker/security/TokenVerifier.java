@@ -41,8 +41,9 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Check of JSON Web Tokens on its own threads. A token with an unknown key waits for the issuer
- * without a thread, so it delays no other token. Thread-safe.
+ * Verifies JSON Web Tokens against the issuer's public keys, on its own threads, and caches valid
+ * ones for a minute. A token with an unknown signing key waits for the issuer without a thread, so
+ * it delays no other token. Thread-safe.
  */
 final class TokenVerifier implements AutoCloseable {
 

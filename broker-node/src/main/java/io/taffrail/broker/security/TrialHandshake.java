@@ -10,8 +10,8 @@ import javax.net.ssl.SSLException;
 import javax.net.ssl.SSLParameters;
 
 /**
- * TLS handshake in memory. It finds what the checks of the JDK do not, because the API port and its
- * clients may use BoringSSL.
+ * Tests a node's certificate and private key by running a TLS handshake in memory. It finds
+ * problems that the JDK's checks miss, because the API port and its clients may use BoringSSL.
  */
 final class TrialHandshake {
     private static final int BUFFER_BYTES = 64 << 10;

@@ -17,7 +17,8 @@ import javax.net.ssl.SSLPeerUnverifiedException;
 import javax.net.ssl.SSLSession;
 
 /**
- * Result of the check of a token.
+ * Holds the caller that a valid JSON Web Token identifies. It also checks the token's claims for
+ * the principal, the time of validity and the client certificate.
  *
  * @param certificateHash hash of the client certificate that the token is bound to (RFC 8705, 3.1)
  */

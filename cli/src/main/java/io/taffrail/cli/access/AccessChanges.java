@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 
-/** Sender of changes to rules and quotas. */
+/**
+ * Sends a command's changes of access rules (ACLs) and quotas to the cluster, and warns if the
+ * cluster does not enforce them.
+ */
 final class AccessChanges {
     private final Streams streams;
     private final CliClientFactory connection;

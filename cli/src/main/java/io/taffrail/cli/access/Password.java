@@ -22,8 +22,8 @@ import java.util.function.Function;
 import java.util.stream.Stream;
 
 /**
- * Password of a user, which only {@link #token} shows. The cluster gets its verifiers (U1).
- * Immutable.
+ * Generates or reads a user's password, and derives its SCRAM verifiers. The cluster gets these
+ * verifiers (U1), and only {@link #token} shows the password itself. Immutable.
  */
 public final class Password {
     private static final int RANDOM_BYTES = 16;

@@ -14,7 +14,8 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Wait until the brokers have fetched the records of a restore. They go on if this process ends.
+ * Waits until the brokers have downloaded the records of a restored backup, and shows the progress
+ * and any problems. The brokers go on if this process ends.
  */
 final class RestoreProgress {
     private static final Duration PAUSE = Duration.ofMillis(200);

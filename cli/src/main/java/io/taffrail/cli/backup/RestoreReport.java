@@ -8,7 +8,10 @@ import io.taffrail.cli.TextTable;
 import io.taffrail.client.control.ClusterRestore;
 import io.taffrail.client.control.RecoveryPoint;
 
-/** Words about a restore, before and after it. */
+/**
+ * Prints what restoring a backup will do, with its losses and warnings, and afterwards what was
+ * restored.
+ */
 record RestoreReport(Streams streams, ClusterRestore request, ClusterRestore.Plan plan) {
     TextTable table() {
         TextTable table =

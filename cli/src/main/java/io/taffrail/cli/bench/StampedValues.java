@@ -3,7 +3,10 @@ package io.taffrail.cli.bench;
 
 import java.nio.ByteBuffer;
 
-/** Values that begin with the number of the run and the time at which the record was due. */
+/**
+ * Creates record values for the latency benchmark. Each begins with the number of the run and the
+ * time at which the record was due to be sent, from which {@code TailReader} computes the latency.
+ */
 final class StampedValues {
     static final int STAMP_BYTES = 2 * Long.BYTES;
 

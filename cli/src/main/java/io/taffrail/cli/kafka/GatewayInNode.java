@@ -8,7 +8,10 @@ import java.io.IOException;
 import java.util.Map;
 import java.util.Optional;
 
-/** Gateway that serves {@code kafka.listen}. */
+/**
+ * Runs the Kafka gateway inside a node's process, where it serves Kafka's protocol on {@code
+ * kafka.listen}. It adapts {@code KafkaGateway} to the node's interface {@code KafkaPort}.
+ */
 public record GatewayInNode(KafkaGateway gateway) implements KafkaPort {
     public static KafkaPort start(KafkaPort.PortSettings site) throws IOException {
         return new GatewayInNode(

@@ -12,8 +12,8 @@ import java.io.IOException;
 import java.util.Optional;
 
 /**
- * Filter for the batches of one walk, which leaves out those of aborted and open transactions. Not
- * thread-safe.
+ * Leaves out the batches of aborted and open transactions while a command reads a log's files, and
+ * counts their records for a notice. An instance serves one pass over the log. Not thread-safe.
  */
 final class CommittedBatches {
     private final LogFiles log;

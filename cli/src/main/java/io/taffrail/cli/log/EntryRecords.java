@@ -8,7 +8,7 @@ import io.taffrail.model.batch.RecordCursor;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Access to the records inside an entry. */
+/** Decompresses a stored record batch, and returns a cursor over its records. */
 final class EntryRecords {
     /**
      * Largest array size. No other limit is needed, because the validator accepts only much smaller

@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Writer of values, each followed by a newline. Can write the key and a separator before the value
- * if the record has a key. A tombstone is an empty line.
+ * Prints record values for {@code log cat}, each followed by a newline. It can print the key and a
+ * separator before the value if the record has a key. A tombstone is an empty line.
  */
 final class LineWriter implements RecordWriter {
     private final OutputStream out;

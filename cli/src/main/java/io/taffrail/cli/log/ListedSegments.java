@@ -15,8 +15,9 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Segment files as they were when a command began. A running node may delete, replace or truncate
- * them, which a reader would take for damage. For one thread.
+ * Detects whether a log's segment files changed while a command read them. A running node may
+ * delete, replace or truncate them, which the command would otherwise report as damage. For one
+ * thread.
  */
 final class ListedSegments {
     /** Work of a command, which returns its exit code. */

@@ -7,7 +7,10 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
 
-/** Certificates, profiles and settings of {@code dev-cluster --secure}. */
+/**
+ * Creates the CA, certificates and client profiles for {@code dev-cluster --secure}, and provides
+ * the nodes' security settings.
+ */
 final class DevSecurity {
     private static final String PROFILE =
 """

@@ -6,7 +6,7 @@ import java.util.List;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
-/** Converter for the name of a job. */
+/** Parses a command-line argument that names a job in a work queue, as TOPIC/PARTITION/OFFSET. */
 final class JobName implements ITypeConverter<TaskName> {
     static final String FORM = "A job is TOPIC/PARTITION/OFFSET, such as emails/0/42.";
 

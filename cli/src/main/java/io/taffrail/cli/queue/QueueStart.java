@@ -8,8 +8,8 @@ import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 
 /**
- * Converter for a position of a queue. It is no offset, because that would apply to every
- * partition.
+ * Parses the argument that says where a work queue starts to read its topic: earliest, latest or a
+ * time. It accepts no offset, because that would apply to every partition.
  */
 public final class QueueStart implements ITypeConverter<StartFrom> {
     @Override

@@ -21,7 +21,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
-/** Test of a file's lines: produces them to a topic with one partition, and reads them back. */
+/**
+ * Produces a file's lines to a topic with one partition for {@code quickstart}, reads them back,
+ * and checks that they equal the file.
+ */
 final class FileRoundTrip {
     private final TaffrailClient client;
     private final String topic;

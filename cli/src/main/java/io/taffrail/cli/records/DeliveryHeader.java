@@ -6,7 +6,11 @@ import java.nio.charset.StandardCharsets;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Check of the header that tells a queue when to deliver a record. */
+/**
+ * Finds mistakes in the record header {@code taffrail-deliver-at}, which tells a queue when to
+ * deliver a record. A misspelt name would deliver the record at once, and an invalid time would
+ * make it a dead letter.
+ */
 final class DeliveryHeader {
     private static final String NAME = "taffrail-deliver-at";
 

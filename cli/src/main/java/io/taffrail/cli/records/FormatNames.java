@@ -4,7 +4,10 @@ package io.taffrail.cli.records;
 import java.util.Iterator;
 import java.util.List;
 
-/** Formats that have a name, for completion and help. */
+/**
+ * Turns the value of {@code consume --format}, a name or a template, into a {@code RecordFormat}.
+ * It also lists the names for completion and help.
+ */
 final class FormatNames implements Iterable<String> {
     static final List<String> NAMES = List.of("value", "key-value", "json", "base64");
 

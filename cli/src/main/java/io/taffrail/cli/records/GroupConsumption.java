@@ -18,7 +18,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 import java.util.stream.Collectors;
 
-/** Writes the records that a member of a group gets. Commits a record once it is written. */
+/**
+ * Consumes as a member of a consumer group, and prints the records to stdout. It commits a record's
+ * offset only after the record is written.
+ */
 final class GroupConsumption {
     private static final Duration WAIT = Duration.ofSeconds(1);
     private static final int BUFFER_BYTES = 256 << 10;

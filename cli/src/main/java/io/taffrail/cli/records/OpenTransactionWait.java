@@ -9,7 +9,8 @@ import java.util.OptionalLong;
 import java.util.function.Function;
 
 /**
- * Reason for a {@link WaitNotice} while a transaction keeps a reader from its end. Thread-safe.
+ * Finds an open transaction that keeps a consumer from reaching the end of a partition, so that
+ * {@link WaitNotice} can tell the user why the command waits. Thread-safe.
  *
  * @param ends high watermarks at the start of the command
  * @param readableEnd returns the end that the leader has last reported to the reader

@@ -21,7 +21,11 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
 
-/** Writes consumed records to a stream. Flushes them before it waits for more. */
+/**
+ * Consumes assigned partitions without a consumer group, and writes the records to an output stream
+ * until a count, an end offset or a time is reached. It flushes the records before it waits for
+ * more.
+ */
 public final class RecordConsumption {
     private static final Duration WAIT = Duration.ofSeconds(1);
     private static final int BUFFER_BYTES = 256 << 10;

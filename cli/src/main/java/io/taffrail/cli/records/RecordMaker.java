@@ -16,7 +16,10 @@ import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Consumer;
 
-/** Converter from lines to records. */
+/**
+ * Turns each input line of {@code produce} into a record, with the key, partition, headers and
+ * delivery time that the options ask for.
+ */
 public final class RecordMaker {
     private final String topic;
     private final InputFormat format;

@@ -6,7 +6,10 @@ import io.taffrail.console.values.MessageType;
 import io.taffrail.console.values.PayloadFormatException;
 import java.util.Optional;
 
-/** Message types of the keys and values of a topic. */
+/**
+ * Holds the protobuf message types of a topic's keys and values, if the user named any, and encodes
+ * JSON input as such messages.
+ */
 record RecordTypes(Optional<MessageType> key, Optional<MessageType> value) {
     static final RecordTypes NONE = new RecordTypes(Optional.empty(), Optional.empty());
 

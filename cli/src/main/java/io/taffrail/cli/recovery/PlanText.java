@@ -12,7 +12,10 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/** Reports and the plan of a recovery, as text for people. */
+/**
+ * Formats the surviving nodes' reports and the plan of a cluster's disaster recovery ({@code
+ * taffrail recovery}) as text for the operator.
+ */
 final class PlanText {
     private PlanText() {}
 

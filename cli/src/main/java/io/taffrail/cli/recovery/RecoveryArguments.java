@@ -12,7 +12,11 @@ import java.util.ArrayList;
 import java.util.List;
 import picocli.CommandLine.Parameters;
 
-/** Arguments of {@code plan} and {@code apply}: a data directory and the request. */
+/**
+ * Holds the arguments of {@code recovery plan} and {@code recovery apply}: this node's data
+ * directory, and the report files of all surviving nodes. It reads these files into a {@code
+ * RecoveryRequest}.
+ */
 final class RecoveryArguments {
     @Parameters(index = "0", paramLabel = "DIR", description = "The node's data.dir.")
     private Path directory;

@@ -26,8 +26,9 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Report on a node as one JSON object. {@code inspect} writes it, and the operator copies it to the
- * other nodes.
+ * Writes and reads the report on a surviving node's data directory, as one JSON object. In a
+ * disaster recovery, {@code recovery inspect} writes it, and the operator copies it to the other
+ * nodes.
  */
 final class ReportFile {
     private static final JsonFactory JSON = new JsonFactory();

@@ -7,7 +7,7 @@ import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 
 /**
- * Texts of node.yaml and client.yaml for a new cluster.
+ * Generates the contents of node.yaml and client.yaml for a new cluster with TLS.
  *
  * @param hosts its machines, of which the first is node 0
  */

@@ -28,8 +28,9 @@ import org.bouncycastle.asn1.sec.ECPrivateKey;
 import org.bouncycastle.asn1.x509.SubjectPublicKeyInfo;
 
 /**
- * Folder with certificates, keys and configuration files. Each file appears whole, and only the
- * owner can read a key.
+ * Writes and reads the certificates, private keys and configuration files in the folder of the
+ * {@code security} commands. Each file is written atomically, and only the owner can read a private
+ * key.
  */
 public record SecretFolder(Path path) {
     Path certificate(String name) {

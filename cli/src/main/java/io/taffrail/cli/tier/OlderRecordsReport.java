@@ -10,8 +10,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Output on the records of a topic that only older manifests have. They are a warning and no
- * problem, because a backup that only adds files also has them after each ordinary expiry.
+ * Reports the records of a tiered topic that only older manifests in the object store still list.
+ * They are a warning and not an error, because a backup that only adds files also has them after
+ * each ordinary expiry.
  */
 record OlderRecordsReport(String topic, List<OlderManifestRecords> found) {
     static OlderRecordsReport of(StoredTopic topic, long nowMs) {

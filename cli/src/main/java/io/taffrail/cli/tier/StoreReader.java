@@ -19,7 +19,10 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 
-/** Reader of the topics and backups in a store. Its methods block. For one thread. */
+/**
+ * Lists and verifies the tiered topics and backups in an object store for a command, without a
+ * cluster. Its methods block. For one thread.
+ */
 public final class StoreReader implements AutoCloseable {
     private static final int REQUESTS_AT_ONCE = 16;
 

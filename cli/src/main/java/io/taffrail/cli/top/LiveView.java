@@ -9,8 +9,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * View that follows the cluster until the user quits. The thread that calls {@link #run} owns all
- * state. One thread waits for keys and another for the cluster; both pass on events.
+ * Runs the interactive screen of {@code taffrail top}, and refreshes it until the user quits. The
+ * thread that calls {@link #run} owns all state. One thread waits for key presses and another for
+ * the cluster; both pass on events.
  */
 final class LiveView {
     /** Time after which a new size of the terminal is noticed. */

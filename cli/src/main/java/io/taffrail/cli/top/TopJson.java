@@ -8,7 +8,10 @@ import java.io.IOException;
 import java.util.List;
 import java.util.OptionalDouble;
 
-/** JSON of the view. Inner objects have the fields of the messages in the .proto files. */
+/**
+ * Writes the figures of {@code taffrail top} as JSON. Inner objects have the fields of the messages
+ * in the .proto files.
+ */
 final class TopJson {
     private TopJson() {}
 

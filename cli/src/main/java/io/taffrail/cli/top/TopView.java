@@ -16,7 +16,8 @@ import java.util.Optional;
 import java.util.OptionalDouble;
 
 /**
- * Figures of the cluster, computed from two snapshots.
+ * Computes the figures that {@code taffrail top} shows, such as records per second for each broker
+ * and partition, from two snapshots of the cluster.
  *
  * @param problems the reasons that {@code cluster health} gives, or an empty list if the cluster is
  *     healthy

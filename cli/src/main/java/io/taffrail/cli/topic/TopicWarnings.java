@@ -16,7 +16,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Warnings about wishes for a topic that have no effect. */
+/**
+ * Builds warnings about topic options and settings that have no effect, because the topic exists
+ * already or another setting makes them unused. It also warns of settings that delay uploads to the
+ * object store.
+ */
 public final class TopicWarnings {
     private TopicWarnings() {}
 

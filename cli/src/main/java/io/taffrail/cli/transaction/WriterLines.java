@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.io.OutputStream;
 import java.util.List;
 
-/** Printer of JSON lines about writers. */
+/**
+ * Prints one JSON line for each transactional producer ("writer") or transaction in an admin reply,
+ * with the writer's id in the form that {@code transaction abort} takes.
+ */
 final class WriterLines {
     private WriterLines() {}
 

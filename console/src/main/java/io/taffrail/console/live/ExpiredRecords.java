@@ -14,7 +14,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Collectors;
 
-/** Warning of records that were deleted before a group read them, which its lag does not count. */
+/**
+ * Finds the partitions in which retention or a trim deleted records before a consumer group read
+ * them, and writes a warning for each. The group's lag does not count such records.
+ */
 public final class ExpiredRecords {
     private static final long PATIENCE_SECONDS = 5;
 

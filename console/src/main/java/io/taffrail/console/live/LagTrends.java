@@ -10,7 +10,10 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.OptionalDouble;
 
-/** History of the lag of groups. Thread-safe. */
+/**
+ * Keeps the recent history of each consumer group's lag, for the console's charts and to show how
+ * fast the lag grows. Only the 2,000 groups with the largest lag have a history. Thread-safe.
+ */
 public final class LagTrends {
     /** Maximum number of groups with a history. Those with the largest lag have one. */
     private static final int GROUPS = 2_000;

@@ -12,8 +12,9 @@ import java.time.Duration;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Limit for the attempts of one address to sign in. Without it, one visitor could take all turns,
- * and the brokers would slow down the console's address. Thread-safe.
+ * Limits sign-ins to the console: how many run at once, in total and from one IP address, and how
+ * many from one address may fail in a minute. Without it, one visitor could keep all others from
+ * signing in, and the brokers would slow down the console's address. Thread-safe.
  */
 final class SignInLimit {
     private static final int FAILURES_A_MINUTE = 20;

@@ -29,7 +29,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Pages and forms of consumer groups. */
+/**
+ * Serves the console's pages of consumer groups and of open transactions, and the forms on them,
+ * such as those that reset a group's offsets or abort a transaction.
+ */
 final class GroupPages {
     private static final int ROWS = 100;
 

@@ -3,7 +3,10 @@ package io.taffrail.console.pages;
 
 import io.taffrail.client.admin.QueueDescription;
 
-/** Conclusions from the figures of a queue, which its page and the list show. */
+/**
+ * Tells from a work queue's figures whether tasks are due while no worker is connected. The queue's
+ * page and the list of queues show this.
+ */
 public final class QueueState {
     private QueueState() {}
 

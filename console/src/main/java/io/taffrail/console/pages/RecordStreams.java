@@ -29,8 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Requests that read records. Each holds a thread and a buffer, so their number is limited.
- * Thread-safe.
+ * Serves the console's requests that read records: searches, live tails and downloads. Each holds a
+ * thread and a buffer, so at most 16 run at once. Thread-safe.
  */
 final class RecordStreams {
     private static final Logger LOG = LoggerFactory.getLogger(RecordStreams.class);

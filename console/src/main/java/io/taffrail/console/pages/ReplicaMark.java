@@ -11,7 +11,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Replica on the map of partitions.
+ * Says which symbol stands for a replica on the console's map of partitions and brokers.
  *
  * @param role class of its symbol: leader, follower, behind, adding or removing
  */

@@ -15,8 +15,9 @@ import java.io.IOException;
 import java.util.Map;
 
 /**
- * Signing in with a password or a token, and out. The browser gets a random id, and the token stays
- * in the console's memory.
+ * Serves the console's sign-in form, signs a user in with a password or a token, and signs the user
+ * out. The browser gets only a random session id in a cookie, and the token stays in the console's
+ * memory.
  */
 record SignInPage(ConsoleSessions sessions) {
     static final String COOKIE = "taffrail";

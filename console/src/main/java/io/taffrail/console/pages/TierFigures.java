@@ -6,7 +6,10 @@ import io.taffrail.client.admin.PartitionTier;
 import java.util.Comparator;
 import java.util.List;
 
-/** Figures of the uploads of some partitions, as a page shows them. */
+/**
+ * Formats two figures of tiered storage for a page: the size of some partitions in the object
+ * store, and their longest upload lag.
+ */
 public record TierFigures(String remoteSize, String uploadLag) {
     /** Returns the figures, with a sign if some leaders have not answered. */
     public static TierFigures of(List<PartitionDescription> partitions) {

@@ -28,7 +28,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
 
-/** Changes of topics. */
+/**
+ * Handles the console's forms that change topics, such as those that create a topic, edit its
+ * settings, add partitions or trim records. Before a risky change, it asks the user to confirm.
+ */
 final class TopicForms {
     private static final String SETTING = "set.";
     private static final String BEFORE = "was.";

@@ -4,7 +4,10 @@ package io.taffrail.console.records;
 import java.io.IOException;
 import java.io.OutputStream;
 
-/** Format of downloads. The command line gives its own, so that {@code produce} reads them. */
+/**
+ * Writes the records that a user downloads from the console. The command line supplies the
+ * implementation, so that its {@code produce} command can read the files.
+ */
 public interface RecordExport {
     /** Returns a writer of records to a stream. It buffers nothing. */
     RecordSink to(OutputStream out) throws IOException;

@@ -16,7 +16,8 @@ import java.util.OptionalInt;
 import java.util.stream.Stream;
 
 /**
- * Records that a URL selects.
+ * Holds what the URL of a records page asks for: the topic and partition, where to start, a text
+ * filter, how to decode keys and values, and the size of a page.
  *
  * @param partition empty for all
  * @param at offset or time in milliseconds, if {@code from} needs one

@@ -17,9 +17,9 @@ import java.util.TreeSet;
 import java.util.function.Predicate;
 
 /**
- * Search for the first matches over several partitions, forwards or backwards in the order of
- * appending. It reads growing windows of each partition, until no partition can have an earlier
- * match. It keeps only short previews. For one thread.
+ * Searches several partitions for the first records that match a filter, forwards or backwards in
+ * the order of appending. It reads growing windows of each partition, until no partition can have
+ * an earlier match. It keeps only short previews of the matches. For one thread.
  */
 public final class RecordScan {
     private static final int LARGEST_WINDOW = 1 << 17;

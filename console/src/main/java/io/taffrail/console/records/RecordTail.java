@@ -24,8 +24,8 @@ import java.util.OptionalLong;
 import java.util.TreeMap;
 
 /**
- * Reader of new records. Of a burst it keeps only the newest, because no person reads more. For one
- * thread.
+ * Follows a topic for the console's live tail, and returns the new records that match the query. Of
+ * a burst it keeps only the newest, because no person reads more. For one thread.
  */
 public final class RecordTail implements AutoCloseable {
     /** Limits memory, because each partition may exceed its share of the buffer by one batch. */

@@ -19,9 +19,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /**
- * Watch for what a tail would miss in silence: new partitions, and records behind an open
- * transaction. The tails of a session share the descriptions of their topic. It never blocks. For
- * one thread.
+ * Checks a topic for what a live tail would otherwise miss without notice: new partitions, and
+ * records that wait behind an open transaction. All tails of a console session use the same cached
+ * description of their topic. It never blocks. For one thread.
  */
 final class TailWatch {
     private static final Duration INTERVAL = Duration.ofSeconds(1);

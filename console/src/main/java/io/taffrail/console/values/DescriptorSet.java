@@ -28,8 +28,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * Message types of a file that {@code buf build} or {@code protoc -o} has written. Thread-safe once
- * it is read.
+ * Reads a protobuf descriptor set, which is a file that {@code buf build} or {@code protoc -o} has
+ * written, and finds its message types by name. Thread-safe once it is read.
  */
 public final class DescriptorSet {
     private static final int MAX_BYTES = 64 << 20;

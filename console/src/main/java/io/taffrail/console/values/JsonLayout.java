@@ -13,7 +13,8 @@ import java.io.StringWriter;
 import java.util.Optional;
 
 /**
- * Ways to write JSON again. Numbers and repeated keys stay as they are, and needless escapes go.
+ * Reformats JSON text: compact, on one line with spaces, or indented. Numbers and repeated keys
+ * stay as they are, and needless escapes are removed.
  */
 public enum JsonLayout {
     COMPACT,

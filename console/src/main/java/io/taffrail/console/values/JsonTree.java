@@ -14,7 +14,8 @@ import java.util.Map;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * JSON as it was written, with the digits of its numbers.
+ * Holds parsed JSON as a tree, so that it can be checked before it becomes a protobuf message.
+ * Numbers keep the digits with which they were written.
  *
  * @param token first token
  * @param members values of an object

@@ -18,7 +18,8 @@ import java.nio.ByteBuffer;
 import java.nio.charset.CharacterCodingException;
 
 /**
- * Type of a descriptor set, which converts between its messages and protobuf's JSON. Thread-safe.
+ * Converts the messages of one protobuf type, taken from a {@code DescriptorSet}, between their
+ * binary form and protobuf's JSON. Thread-safe.
  */
 public final class MessageType {
     private final Descriptor type;

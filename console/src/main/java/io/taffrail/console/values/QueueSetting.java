@@ -6,7 +6,10 @@ import io.taffrail.model.config.Quantity;
 import java.time.Duration;
 import java.util.function.UnaryOperator;
 
-/** Settings of a queue that can change, as options, files and forms write them. */
+/**
+ * Lists the settings of a work queue that can be changed, and parses and formats their values as
+ * command-line options, files and the console's forms write them.
+ */
 public enum QueueSetting {
     MAX_ATTEMPTS("maxAttempts"),
     BACKOFF("backoff"),

@@ -3,7 +3,9 @@ package io.taffrail.console.values;
 
 import com.google.protobuf.ByteString;
 
-/** Rules that tell text from binary data. */
+/**
+ * Guesses whether the bytes of a key or value are text, and whether they may be a protobuf message.
+ */
 final class TextGuess {
     private static final byte ESCAPE = 0x1B;
 

@@ -6,8 +6,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Message types of keys and of values, by topic. A name that ends with {@code *} is a prefix. The
- * exact name counts first, and then the longest prefix.
+ * Says which protobuf message types the record keys and the record values of each topic have. A
+ * topic name that ends with {@code *} is a prefix. The exact name counts first, and then the
+ * longest prefix.
  */
 public record TopicTypes(Map<String, MessageType> keys, Map<String, MessageType> values) {
     public static final TopicTypes NONE = new TopicTypes(Map.of(), Map.of());

@@ -9,8 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Reader of the fields of one value and of the messages in it. It limits them together, because two
- * bytes on the wire can take hundreds as objects. For one thread.
+ * Splits a protobuf value, and the messages nested in it, into fields without knowing their schema.
+ * It limits the size, the depth and the total number of fields, because two bytes on the wire can
+ * take hundreds as objects. For one thread.
  */
 final class WireReader {
     static final int MAX_BYTES = 4 << 20;

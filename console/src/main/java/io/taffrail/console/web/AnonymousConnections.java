@@ -14,8 +14,9 @@ import org.eclipse.jetty.io.Connection;
 import org.eclipse.jetty.io.EndPoint;
 
 /**
- * Limit for the connections of visitors without a session. Above it, the address that has the most
- * loses its oldest. So slow visitors keep out neither users nor other visitors. Thread-safe.
+ * Limits the console's connections from visitors without a session. Above the limit, it closes the
+ * oldest connection of the IP address that has the most. So slow visitors keep out neither users
+ * nor other visitors. Thread-safe.
  */
 public final class AnonymousConnections implements Connection.Listener {
     private static final int MOST = 250;

@@ -13,7 +13,10 @@ import org.eclipse.jetty.util.ssl.SslContextFactory;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Certificate of the pages, which follows its files. */
+/**
+ * Loads the certificate and private key with which the console serves HTTPS, and reloads them when
+ * their files change. If the new files cannot be used, it keeps the earlier certificate.
+ */
 public final class ConsoleTls {
     private static final Logger LOG = LoggerFactory.getLogger(ConsoleTls.class);
 

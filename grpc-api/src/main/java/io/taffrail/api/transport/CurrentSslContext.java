@@ -9,8 +9,9 @@ import javax.net.ssl.SSLEngine;
 import javax.net.ssl.SSLSessionContext;
 
 /**
- * Context of Netty that gives each new connection to the current one. Whole contexts are replaced,
- * not only their keys, so that no session is resumed under a certificate or CA that was replaced.
+ * Lets certificates be replaced while Netty runs, by passing each new connection to the TLS context
+ * that is current. Whole contexts are replaced, not only their private keys, so that no TLS session
+ * is resumed under a certificate or CA that was replaced.
  */
 public final class CurrentSslContext extends SslContext {
     private final Supplier<SslContext> current;

@@ -19,7 +19,7 @@ import javax.net.ssl.HttpsURLConnection;
 import javax.net.ssl.SSLContext;
 
 /**
- * Text on a web server, read with limits of time and size.
+ * Downloads a text from an HTTP or HTTPS address, with limits on the time and the size.
  *
  * @param trust context for HTTPS; empty means the CAs of the JDK
  * @param authorization value of that header

@@ -16,9 +16,9 @@ import io.netty.handler.codec.http2.Http2Settings;
 import io.netty.util.AsciiString;
 
 /**
- * Start of a connection without TLS that allows the peer HTTP/2 frames above the usual 16 KiB. A
- * broker needs two system calls for each frame that it sends from a file. gRPC has no setting for
- * this size.
+ * Tells the peer of a gRPC connection without TLS that it may send HTTP/2 frames above the usual 16
+ * KiB. Larger frames are cheaper, because a broker needs two system calls for each frame that it
+ * sends from a file. gRPC has no setting for this size.
  */
 public final class LargeFrames implements InternalProtocolNegotiator.ProtocolNegotiator {
     private static final int FRAME_BYTES = 1 << 20;

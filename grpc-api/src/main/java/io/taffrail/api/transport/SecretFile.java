@@ -29,8 +29,8 @@ import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
 /**
- * Readers of certificates and keys in PEM form, and of tokens. Errors name the file, never its
- * content.
+ * Reads tokens, and certificates and private keys in PEM form, from small files. Errors name the
+ * file, never its content.
  */
 public final class SecretFile {
     private static final int MAX_BYTES = 4 << 20;

@@ -13,8 +13,9 @@ import io.taffrail.model.HostPort;
 import java.util.Optional;
 
 /**
- * Options of connections that carry records. By default, Netty moves only 64 KiB with each system
- * call, and consuming is a quarter slower.
+ * Configures Netty's reads and writes for the gRPC connections that carry records, on servers and
+ * clients. By default, Netty moves only 64 KiB with each system call, and consuming is a quarter
+ * slower.
  */
 public final class SocketOptions {
     /**

@@ -18,7 +18,10 @@ import java.util.Optional;
 import java.util.Set;
 import javax.security.auth.x500.X500Principal;
 
-/** Certificate with its private key. Errors name the file and what is wrong with it. */
+/**
+ * Holds the certificate chain and private key with which one side of a TLS connection proves who it
+ * is, and checks that they belong together. Errors name the file and what is wrong with it.
+ */
 public final class TlsIdentity {
     private static final Map<String, String> SIGNATURES =
             Map.of("RSA", "SHA256withRSA", "EC", "SHA256withECDSA");

@@ -15,9 +15,10 @@ import io.grpc.Status;
 import java.net.ConnectException;
 
 /**
- * Interceptor that marks the calls which failed before they had a connection, so that even a change
- * can be repeated. gRPC's status does not show that. It is the same for a connection that breaks
- * during a call, and for one that a proxy or a broker (C3) closes as soon as it opens. Thread-safe.
+ * Marks the gRPC calls that failed before they had a connection, so that even a call that changes
+ * something can be retried safely. gRPC's status does not show this: it is the same for a
+ * connection that breaks during a call, and for one that a proxy or a broker (C3) closes as soon as
+ * it opens. Thread-safe.
  */
 public final class UnsentCalls implements ClientInterceptor {
     /** Returns whether a call with this failure, which may be null, never left this process. */

@@ -5,8 +5,9 @@ import io.taffrail.model.batch.Compression;
 import io.taffrail.model.batch.ProducedBatch;
 
 /**
- * Batch of a Kafka producer in Taffrail's format, which needs about four bytes more for each
- * header.
+ * Holds a Kafka producer's batch after its conversion to Taffrail's format, which needs about four
+ * bytes more for each record header. It compresses the batch if only the conversion made it too
+ * large for its topic.
  *
  * @param sentBytes its size in Kafka's format
  */

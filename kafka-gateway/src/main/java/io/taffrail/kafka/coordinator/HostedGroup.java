@@ -14,7 +14,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
-/** Group that this gateway coordinates, with its lease. For the coordinator's thread. */
+/**
+ * Holds the state of one Kafka group that this gateway coordinates: its members, its commits in
+ * flight, and the lease by which the cluster lets this gateway commit for it. For the coordinator's
+ * thread.
+ */
 final class HostedGroup {
     static final int PATIENCE_MS = 8_000;
 

@@ -27,9 +27,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeper of the groups that this gateway coordinates. It holds the cluster's lease of each group
- * while that has members, so two gateways never both commit for it. The members are stored with the
- * lease, so they outlast a gateway. For the coordinator's thread, except for the figures.
+ * Holds the Kafka groups that this gateway coordinates, and takes, renews and releases their leases
+ * at the cluster. It keeps a group's lease while that has members, so two gateways never both
+ * commit for it. The cluster stores the members with the lease, so they outlast a gateway. For the
+ * coordinator's thread, except for the getters of memory use and of the numbers of groups and
+ * members.
  */
 final class LeaseKeeper {
     private static final Logger LOG = LoggerFactory.getLogger(LeaseKeeper.class);

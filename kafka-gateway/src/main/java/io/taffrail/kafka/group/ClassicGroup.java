@@ -11,9 +11,10 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * Group whose members compute their own assignment. A rebalance has two barriers: all members join,
- * and then wait for the assignment of their leader. Each rebalance begins a generation. Callbacks
- * must not call this object. For one thread.
+ * Runs the rebalances of a group under Kafka's classic protocol (JoinGroup and SyncGroup), in which
+ * the members compute their own assignment. A rebalance has two barriers: all members join, and
+ * then wait for the assignment of their leader. Each rebalance begins a generation. Callbacks must
+ * not call this object; for one thread.
  */
 public final class ClassicGroup implements KafkaGroupMembership {
     static final int MIN_SESSION_MS = 1_000;

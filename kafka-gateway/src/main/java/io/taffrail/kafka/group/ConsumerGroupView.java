@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** State of a group of the newer protocol at one moment. */
+/**
+ * Holds a snapshot of a {@code ConsumerGroup}, a group under Kafka's newer consumer protocol
+ * (KIP-848), with its members and their partitions.
+ */
 public record ConsumerGroupView(
         ClassicGroup.State state, int epoch, Assignor assignor, List<Member> members)
         implements KafkaGroupMembership.View {

@@ -7,7 +7,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Member of a {@link ConsumerGroup}. {@link ConsumerGroupView.Member} explains the fields. */
+/**
+ * Holds the changing state of one member of a {@code ConsumerGroup}, under Kafka's newer consumer
+ * protocol (KIP-848): its subscription, epoch, deadlines and partitions. {@code
+ * ConsumerGroupView.Member} explains the fields.
+ */
 final class ConsumerMember {
     final Map<KafkaTopicSubscription.Partition, Integer> held = new LinkedHashMap<>();
     final Set<KafkaTopicSubscription.Partition> assigned = new LinkedHashSet<>();

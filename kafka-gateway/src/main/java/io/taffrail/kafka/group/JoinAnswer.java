@@ -4,7 +4,7 @@ package io.taffrail.kafka.group;
 import java.util.List;
 
 /**
- * Answer to a request to join.
+ * Holds the answer to a member's JoinGroup request in a {@code ClassicGroup}.
  *
  * @param members all members if the receiver is the leader, otherwise none
  */

@@ -6,7 +6,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Cache of the topics that members with the same rights and subscription share. For one thread. */
+/**
+ * Remembers for 2.5 seconds which topics a subscription matches, so that members with the same
+ * principal and subscription need only one lookup. For one thread.
+ */
 final class SubscribedTopicsCache {
     /** Below the interval, so that a lone member's topics are looked up for each heartbeat (N5). */
     private static final int VALID_MS = 2_500;

@@ -16,7 +16,10 @@ import java.util.TreeSet;
 import java.util.UUID;
 import java.util.stream.Collectors;
 
-/** Decision on which member of a {@link ConsumerGroup} should have which partition. */
+/**
+ * Computes the target assignment of a {@code ConsumerGroup}: which member should have which
+ * partition. It uses the assignor that most members ask for.
+ */
 final class TargetAssignment {
     private TargetAssignment() {}
 

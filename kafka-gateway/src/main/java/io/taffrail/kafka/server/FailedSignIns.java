@@ -8,8 +8,8 @@ import java.net.InetAddress;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Pace of new connections from addresses whose sign-ins keep failing. Each guess costs the gateway
- * a TLS handshake, on the threads of its other clients. Thread-safe.
+ * Delays new connections from IP addresses whose sign-ins keep failing, by up to five seconds. Each
+ * guess costs the gateway a TLS handshake, on the threads of its other clients. Thread-safe.
  */
 public final class FailedSignIns {
     private static final long STEP_MS = 50;

@@ -16,7 +16,10 @@ import java.util.stream.Stream;
 import org.pcollections.PSortedMap;
 import org.pcollections.TreePMap;
 
-/** All rules, quotas and users of a cluster. Immutable. */
+/**
+ * Holds a cluster's access rules, Kafka ACLs, quotas and users, and finds those that apply to a
+ * principal or a resource. Immutable: a change gives a new policy.
+ */
 public final class AccessPolicy {
     /** Policy of a new cluster, which allows nothing. */
     public static final AccessPolicy EMPTY =

@@ -11,7 +11,8 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * ACL as Kafka's tools have written it, so that it reads back the same (A2).
+ * Holds an ACL as Kafka's tools have written it, so that it reads back the same (A2). It also knows
+ * which {@code AccessRule} covers it, and what Kafka's authorizer would allow through it.
  *
  * @param resourceType Kafka's name, such as TRANSACTIONAL_ID
  * @param operation Kafka's name, such as DESCRIBE_CONFIGS

@@ -6,9 +6,9 @@ import io.taffrail.model.group.GroupIds;
 import java.util.List;
 
 /**
- * Checks that the patterns of a new rule or quota can match something. Constructors and controllers
- * must not make them, because stored rules must still load, and their log must give the same
- * decisions.
+ * Refuses a new rule, ACL or quota whose pattern can match no principal, topic or group.
+ * Constructors and controllers must not make these checks, because stored rules must still load,
+ * and the controllers' log must give the same decisions when it is replayed.
  */
 public final class PatternChecks {
     private PatternChecks() {}

@@ -8,7 +8,11 @@ import java.util.stream.Stream;
 import org.pcollections.PSortedSet;
 import org.pcollections.TreePSet;
 
-/** Set of items, which are found by a {@link NamePattern} that each of them has. Immutable. */
+/**
+ * Index of access rules or Kafka ACLs by a {@link NamePattern}, which is an exact name or a prefix.
+ * Given the name of a principal or a resource, it finds the items whose pattern matches, without
+ * looking at all the others. Immutable: a change returns a new index.
+ */
 record PatternIndex<T>(Function<T, NamePattern> patternOf, PSortedSet<Entry<T>> entries) {
     /** Item under its pattern. An entry without an item sorts before all others of its pattern. */
     record Entry<T>(NamePattern pattern, T item) {}

@@ -6,7 +6,8 @@ import java.util.Optional;
 import java.util.function.UnaryOperator;
 
 /**
- * Change of a user's password.
+ * Describes a change of one user: it sets, rotates or removes a password, or revokes the old one.
+ * Setting the first password creates the user, and removing the last deletes it.
  *
  * @param removed mechanisms whose verifiers are removed before the others are set
  * @param mustBeNew whether the change is refused if the user exists with other verifiers

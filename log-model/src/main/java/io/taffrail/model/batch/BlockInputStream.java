@@ -4,7 +4,10 @@ package io.taffrail.model.batch;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** Stream that reads blocks of bytes. Reads of a single byte use a block of size 1. */
+/**
+ * Base class for streams that implement only the read into an array. It reads a single byte through
+ * an array of size 1.
+ */
 abstract class BlockInputStream extends InputStream {
     @Override
     public final int read() throws IOException {

@@ -6,10 +6,10 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Writer of compacted entries. It copies an entry without the dropped records, and keeps all fields
- * that identify the entry. So the offsets, epochs, sequences and timestamps of the log do not
- * change. The old entry stays unchanged. The caller decides which records to keep and where to
- * store the new entry.
+ * Rewrites a stored batch (an entry) for log compaction. It copies the entry without the dropped
+ * records, and keeps all fields that identify it, so the offsets, epochs, sequences and timestamps
+ * of the log do not change. The old entry stays unchanged. The caller decides which records to keep
+ * and where to store the new entry.
  *
  * <p>For one thread at a time.
  */

@@ -11,8 +11,9 @@ import java.util.Optional;
 import java.util.function.IntFunction;
 
 /**
- * Writer of a payload, in the same encoding as every protobuf library. Callers compute the offset
- * deltas and timestamps. For one thread.
+ * Encodes records into the payload of a batch, which is its records before compression, in the same
+ * encoding as every protobuf library. Callers compute the offset deltas and timestamps. For one
+ * thread.
  */
 final class PayloadWriter {
     /**

@@ -9,11 +9,12 @@ import java.nio.ByteOrder;
 import java.util.zip.CRC32C;
 
 /**
- * Positions of the fields of an entry, which the package comment shows, and methods to read and
- * write them. The methods read only the requested bytes and do not check them; use {@link
- * EntryCheck} for that. They accept every {@link ByteBuffer}, regardless of its byte order and
- * position, and take the index of the entry's first byte. Several threads may read from the same
- * buffer.
+ * Defines the byte layout of an entry, which is a record batch as it is stored, and reads and
+ * writes its header fields in place. The package comment shows the layout.
+ *
+ * <p>The methods read only the requested bytes and do not check them; use {@code EntryCheck} for
+ * that. They accept every {@code ByteBuffer}, regardless of its byte order and position, and take
+ * the index of the entry's first byte. Several threads may read from the same buffer.
  */
 public final class RecordBatchLayout {
     public static final int ENTRY_TAG_POSITION = 0;

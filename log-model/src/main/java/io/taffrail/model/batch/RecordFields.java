@@ -5,9 +5,9 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 
 /**
- * Tags of the fields in a payload, and errors for invalid ones. {@link RecordCursor} and {@link
- * RecordStreamWalker} read the known tags in ascending order, and call this class for the first tag
- * that does not fit.
+ * Defines the protobuf tags of the records inside a batch, and builds the errors for records that
+ * are encoded wrongly. {@code RecordCursor} and {@code RecordStreamWalker} read the known tags in
+ * ascending order, and call this class for the first tag that does not fit.
  */
 enum RecordFields {
     RECORDS("Records", 1),

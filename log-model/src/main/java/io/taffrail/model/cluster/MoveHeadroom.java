@@ -2,8 +2,9 @@
 package io.taffrail.model.cluster;
 
 /**
- * Space above a disk's reserve that copies for new replicas leave to the broker's other writes.
- * Replicated decisions depend on these figures.
+ * Computes how much disk space must stay free, above the disk's reserve, while a reassignment
+ * copies replicas to a broker. Copying pauses there, so that the broker's other writes still fit.
+ * The controllers' replicated decisions depend on these figures.
  */
 public final class MoveHeadroom {
     private static final int PARTS_OF_DISK = 20;

@@ -3,7 +3,10 @@ package io.taffrail.model.cluster;
 
 import java.util.List;
 
-/** Reasons why a move of replicas cannot end until a broker returns or an operator acts (P11). */
+/**
+ * Tells whether the reassignment of a partition is stalled, and which brokers it waits for. Such a
+ * move cannot end until a broker returns or an operator acts (P11).
+ */
 public final class MoveObstacles {
     private MoveObstacles() {}
 

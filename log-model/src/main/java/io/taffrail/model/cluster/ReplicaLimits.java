@@ -2,7 +2,8 @@
 package io.taffrail.model.cluster;
 
 /**
- * Numbers of replicas for which a node has room.
+ * Says how many partition replicas a node can hold open, and how many the whole cluster may have.
+ * It can derive both limits from the available heap.
  *
  * @param broker replicas on the node itself: {@code broker.max.replicas}
  * @param cluster replicas in the metadata, which every node holds: {@code cluster.max.replicas}

@@ -7,8 +7,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Settings of Kafka that a topic only stores, so that Kafka's tools read back what they have set.
- * Their names begin with {@link #PREFIX}. Only {@link #minDirtyRatio} has an effect.
+ * Recognises and validates the Kafka topic settings that Taffrail only stores, so that Kafka's
+ * tools read back what they have set. Their names begin with {@link #PREFIX}. Only {@link
+ * #minDirtyRatio} has an effect.
  */
 public final class InertSettings {
     public static final String PREFIX = "kafka.";

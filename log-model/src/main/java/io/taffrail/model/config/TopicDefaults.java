@@ -10,8 +10,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Defaults of a cluster for the settings of topics. They come from the keys under {@code topic.} in
- * a node's configuration.
+ * Holds the cluster's defaults for topic settings, and works out which value is in effect for a
+ * topic. The defaults come from the keys under {@code topic.} in a node's configuration.
  *
  * @param values default by setting; a missing setting has its built-in default
  */

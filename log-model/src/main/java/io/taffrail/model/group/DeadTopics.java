@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.model.group;
 
-/** Rule for the names of the dead topics of work queues. Pure. */
+/**
+ * Names the dead-letter topic of a work queue: the name that was requested, or else the queue's
+ * name followed by {@code .dead}. Pure.
+ */
 public final class DeadTopics {
     private DeadTopics() {}
 

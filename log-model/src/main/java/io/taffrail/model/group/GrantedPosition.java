@@ -5,7 +5,8 @@ import io.taffrail.model.LogPosition;
 import io.taffrail.model.TopicPartition;
 
 /**
- * Position of a group in a partition, with the right to commit it.
+ * Pairs a consumer group's offset in one partition with the grant under which a member may commit
+ * it. The grant is a number that identifies one assignment of the partition to a member.
  *
  * @param grant number of the ownership, which is never reused (G1); 0 if the sender is not a member
  * @param position next record to process

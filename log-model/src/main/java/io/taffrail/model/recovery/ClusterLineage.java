@@ -6,8 +6,9 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import java.util.UUID;
 
 /**
- * Ids of recovered clusters. The first half of such an id is a hash of the former id. So a
- * controller of the former cluster recognises its successor by the id alone (P24).
+ * Derives the new id that a cluster gets when an operator rebuilds it from its surviving nodes. The
+ * first half of that id is a hash of the former id. So a controller of the former cluster
+ * recognises its successor by the id alone (P24).
  */
 public final class ClusterLineage {
     private ClusterLineage() {}

@@ -10,8 +10,9 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Recovery as the operator asks for it. Every node derives the same new cluster from the request,
- * so the nodes need no connection.
+ * Describes an operator's request to rebuild a cluster from its surviving nodes, and checks that
+ * their reports fit together. Every node derives the same new cluster from the request, so the
+ * nodes need no connection.
  *
  * @param survivors reports on all nodes that take part, ordered by node id
  */

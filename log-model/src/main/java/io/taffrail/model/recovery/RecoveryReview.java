@@ -9,7 +9,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Consequences of a recovery, for the operator to read before it is applied.
+ * Report of what may be lost or changed when a cluster is rebuilt from the data directories of its
+ * stopped nodes, for example after the loss of most controllers (P24). {@code taffrail recovery
+ * plan} shows it to the operator before anything is applied.
  *
  * @param metadataTimeMs time of the last command in the newest controller's log. Later changes of
  *     settings, rules and quotas are lost

@@ -5,7 +5,11 @@ import io.taffrail.model.TopicId;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Change of {@link BackupMetadata}. */
+/**
+ * Describes one change to the metadata about backups ({@code BackupMetadata}): a backup was
+ * attempted, completed or expired, or a restore made progress. A completed backup is called a
+ * recovery point.
+ */
 public sealed interface BackupChange {
     /**
      * The latest attempt to take a point. Times are those of the active controller.

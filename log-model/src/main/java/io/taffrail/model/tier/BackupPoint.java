@@ -7,7 +7,8 @@ import java.time.format.DateTimeFormatter;
 import java.util.UUID;
 
 /**
- * Name of a recovery point: the metadata and all committed logs of a cluster at one instant.
+ * Identifies one backup, called a recovery point: the metadata and all committed logs of a cluster
+ * at one instant. It is unrelated to the recovery point of a log, which is an offset.
  *
  * @param number number of the attempt that took it (B1)
  * @param timeMs the instant, by the clock of the broker that took it

@@ -2,7 +2,8 @@
 package io.taffrail.model.tier;
 
 /**
- * Tier from which a topic was restored or recovered. Its manifests refer to objects there.
+ * Names a folder in the object store (a tier) that a topic used before it was restored or its
+ * cluster was recovered. The topic's manifests still refer to objects there.
  *
  * @param partitions number of partitions that the topic had at that time
  * @param takenOver whether an operator has told the next tier that the cluster of this one is gone

@@ -2,8 +2,8 @@
 package io.taffrail.model.tier;
 
 /**
- * Name of an object of one partition. No name gets two contents, because an epoch has one leader,
- * which takes a new counter for each object (S2).
+ * Identifies one object that a partition's leader uploads to the object store. No name gets two
+ * contents, because a leader epoch has one leader, which takes a new counter for each object (S2).
  */
 public record ObjectName(TierId tierId, int leaderEpoch, long counter) {
     /** Returns whether both names are of one tier, and this one was taken first. */

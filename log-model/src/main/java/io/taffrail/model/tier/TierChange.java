@@ -4,7 +4,10 @@ package io.taffrail.model.tier;
 import io.taffrail.model.TopicId;
 import java.util.UUID;
 
-/** Change of {@link TieredStorageMetadata}. */
+/**
+ * Describes one change to the metadata about tiered storage and backups ({@code
+ * TieredStorageMetadata}). A tier is the folder of one topic in the object store.
+ */
 public sealed interface TierChange {
     /** Change of the store that all brokers must use (S13). */
     record StoreAdopted(UUID storeId) implements TierChange {}

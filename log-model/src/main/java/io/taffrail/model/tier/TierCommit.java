@@ -5,7 +5,9 @@ import io.taffrail.model.TopicId;
 import java.util.Optional;
 
 /**
- * Request of a leader to change the state of its partition. Repeating it has no further effect.
+ * Asks the controller, on behalf of a tiered partition's leader, to record a newly uploaded
+ * manifest or higher start offsets in the partition's {@code TierState}. Repeating it has no
+ * further effect.
  *
  * @param logStartOffset new log start; a lower one than the present is ignored
  * @param localStartOffset new local start; a lower one than the present is ignored

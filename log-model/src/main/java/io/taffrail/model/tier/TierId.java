@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.UUID;
 
 /**
- * Name of the folder in the store that has the objects of one topic. A topic gets a new one each
- * time that tiering is turned on, and when it is restored or recovered.
+ * Identifies a tier, which is the folder in the object store that holds the objects of one topic. A
+ * topic gets a new one each time that tiering is turned on, and when it is restored or recovered.
  */
 public record TierId(UUID value) implements Comparable<TierId> {
     /** Returns an id that depends only on {@code seed}, so that all controllers get the same. */

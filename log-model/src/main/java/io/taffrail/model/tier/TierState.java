@@ -4,7 +4,8 @@ package io.taffrail.model.tier;
 import java.util.Optional;
 
 /**
- * State of a tiered partition in the metadata. None of its offsets ever falls.
+ * Records in the cluster's metadata how much of a tiered partition is in the object store, and
+ * which records the brokers may delete from their disks. None of its offsets ever falls.
  *
  * @param logStartOffset first offset that can be read, from the store or from a broker (S5)
  * @param localStartOffset offset below which replicas may delete their records (S4)

@@ -8,7 +8,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Place of a tiered topic in the store.
+ * Says where a tiered topic's objects are in the object store: in its current folder (its tier),
+ * and in those that it used before a restore or a cluster recovery. It also tells which of these
+ * folders this cluster may delete.
  *
  * @param former tiers that came before, the latest first
  * @param restoredAs tier id that the topic got at its last restore. Logs with the same topic id

@@ -6,8 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Rules for which segments a pass writes, and which of them it merges. Pure. A segment that loses
- * nothing stays as it is, unless it is small and a merge saves files.
+ * Decides which segments a pass of compaction rewrites, and which of them it merges. A segment that
+ * loses nothing stays as it is, unless it is small and a merge saves files. Pure.
  *
  * @param segmentBytes the setting {@code segment.bytes}
  * @param maxMergedBytes size that a merge must not exceed

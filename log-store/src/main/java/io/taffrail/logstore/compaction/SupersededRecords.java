@@ -9,9 +9,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Knowledge of which records have a later one with the same key, in bounded memory. For one thread.
+ * Tells compaction which records have a later one with the same key, using bounded memory. For one
+ * thread.
  *
- * <p>It remembers each answer of its {@link OffsetMap} as one bit. When the map is full, the caller
+ * <p>It remembers each answer of its {@code OffsetMap} as one bit. When the map is full, the caller
  * asks about all records so far, and can then empty the map and go on. So a log with more keys than
  * the map holds is read several times, but still written once.
  */

@@ -5,8 +5,9 @@ import io.taffrail.model.Clock;
 import java.time.Duration;
 
 /**
- * Timer for the I/O operation in progress. One thread calls {@link #begin} and {@link #end}; any
- * thread may call {@link #outstanding}.
+ * Measures how long the current I/O operation has been running, so that another thread can notice a
+ * slow disk. One thread calls {@link #begin} and {@link #end}; any thread may call {@link
+ * #outstanding}.
  */
 public final class IoTimer {
     private final Clock clock;

@@ -14,7 +14,10 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Files of the log of {@code partition} in {@code directory}. */
+/**
+ * Lists the segment files of one partition's directory and reads its checkpoint, so that the log
+ * can be inspected without being opened.
+ */
 public record LogFiles(FileSystem files, Path directory, TopicPartition partition) {
     private static final Pattern SEGMENT =
             Pattern.compile("(\\d{20})" + Pattern.quote(SegmentContext.LOG_SUFFIX));

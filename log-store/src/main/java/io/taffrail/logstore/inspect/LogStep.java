@@ -6,7 +6,10 @@ import io.taffrail.model.batch.RecordBatchLayout;
 import java.nio.ByteBuffer;
 import java.util.OptionalLong;
 
-/** Step of {@link LogWalk}. */
+/**
+ * Describes what {@code LogWalk} found next in a log's files: the start of a segment, a valid
+ * batch, damaged bytes, or a segment that does not continue the one before.
+ */
 public sealed interface LogStep {
     /** Returns the file that this step is about. */
     SegmentFile segment();

@@ -15,8 +15,9 @@ import java.util.Map;
 import java.util.stream.Stream;
 
 /**
- * View of a file system that changes nothing. Writes stay in memory if they differ from the file,
- * and reads see them. Refuses all other changes. Not thread-safe.
+ * Wraps a file system so that inspection can replay the journal without changing the disk. Writes
+ * stay in memory if they differ from the file, and reads see them. Refuses all other changes. Not
+ * thread-safe.
  */
 final class PatchedFiles implements FileSystem {
     private record Patch(long position, ByteBuffer bytes) {

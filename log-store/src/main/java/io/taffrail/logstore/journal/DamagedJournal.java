@@ -7,7 +7,10 @@ import java.nio.file.Path;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Files of a journal that could not be replayed completely. Only the operator deletes them. */
+/**
+ * Sets the files of a journal aside under new names when it could not be replayed completely. The
+ * node does not read them again, and only the operator deletes them.
+ */
 final class DamagedJournal {
     private static final Logger LOG = LoggerFactory.getLogger(DamagedJournal.class);
 

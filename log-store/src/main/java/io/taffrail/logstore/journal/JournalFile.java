@@ -12,9 +12,10 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * File {@code journal}, open for writing: a ring of blocks. It grows until the ring is complete.
- * From then on it is overwritten, so that an fsync changes no metadata of the file system. One
- * thread at a time may use it.
+ * Writes and forces the file {@code journal}, through which the logs of a data directory share one
+ * fsync. The file is a ring of blocks, and grows until the ring is complete. From then on it is
+ * overwritten, so that an fsync changes no metadata of the file system. One thread at a time may
+ * use it.
  */
 final class JournalFile implements Closeable {
     static final String FILE_NAME = "journal";

@@ -17,11 +17,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * Limit of the producers that the logs of a node remember together (P23). A producer counts once in
- * each log. Leaders forget idle producers to make room, and otherwise refuse new ones. Followers
- * and recovery cannot refuse, so they forget the least recent ones too.
+ * Bounds the memory that all logs of a node use to remember idempotent producers and their
+ * transactions (P23). A producer counts once in each log. Leaders forget idle producers to make
+ * room, and otherwise refuse new ones. Followers and crash recovery cannot refuse, so they forget
+ * the least recent ones too.
  *
- * <p>Thread-safe. Its lock comes before that of a {@link ProducerStates}. Neither is held during
+ * <p>Thread-safe. Its lock comes before that of a {@code ProducerStates}. Neither is held during
  * I/O, and batches of known producers do not take this one.
  */
 public final class ProducerLimit {

@@ -22,8 +22,10 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 
 /**
- * State of the producers of one partition. It follows from the entries of the log in their order,
- * so leader, follower and recovery get the same result, except for what each has forgotten.
+ * Tracks the epochs, sequence numbers and transactions of one partition's idempotent producers, to
+ * detect batches that are duplicates or out of order. The state follows from the entries of the log
+ * in their order, so leader, follower and crash recovery get the same result, except for what each
+ * has forgotten.
  *
  * <p>Needs the log's lock, except to forget. That takes only this object's lock, so that a log can
  * make room in another one whose disk hangs.

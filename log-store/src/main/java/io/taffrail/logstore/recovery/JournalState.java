@@ -5,7 +5,8 @@ import java.util.Optional;
 import java.util.function.LongPredicate;
 
 /**
- * State of the journal, as the recovery of one log needs it (P25).
+ * Tells the crash recovery of one log whether the node's journal, through which logs share an
+ * fsync, has been replayed into the segments (P25).
  *
  * @param ofNode whether the log belongs to a node. A controller must then learn of a truncated
  *     tail, so that leaves a {@link LossSuspicion}

@@ -9,7 +9,10 @@ import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
-/** Bytes of a file from one position to another. An empty range needs no file. */
+/**
+ * Names a range of bytes in a file, and copies it to another file within the given budget of disk
+ * space. An empty range needs no file.
+ */
 public record FileRange(FileSystem files, Path path, long position, long endPosition) {
     private static final int CHUNK_BYTES = 256 << 10;
 

@@ -11,9 +11,9 @@ import java.nio.ByteBuffer;
 import java.nio.file.Path;
 
 /**
- * Truncation that leaves the pages of the old file as they are: a copy of the first bytes takes its
- * name. A crash leaves the old file or the new one, and perhaps an unfinished copy, which recovery
- * deletes.
+ * Truncates a segment file by copying its first bytes and renaming the copy over it, so that the
+ * pages of the old file stay as they are. A crash leaves the old file or the new one, and perhaps
+ * an unfinished copy, which crash recovery deletes.
  */
 final class PrefixCopy {
     private static final int CHUNK_BYTES = 256 << 10;

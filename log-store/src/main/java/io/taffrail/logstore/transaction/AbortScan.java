@@ -6,9 +6,9 @@ import io.taffrail.model.batch.TransactionMarkers;
 import java.nio.ByteBuffer;
 
 /**
- * Search for the outcomes of the batches in a span. It needs no earlier entries, because the next
- * marker of its transaction decides a batch. The span ends early if it has many aborts. Not
- * thread-safe.
+ * Finds out which batches in a range of offsets were aborted, by following the log up to the
+ * markers of their transactions. It needs no earlier entries, because the next marker of its
+ * transaction decides a batch. The range ends early if it has many aborts. Not thread-safe.
  */
 public final class AbortScan {
     private final TransactionStates states = new TransactionStates();

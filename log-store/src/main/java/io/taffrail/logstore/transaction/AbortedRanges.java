@@ -11,7 +11,10 @@ import java.util.Comparator;
 import java.util.Set;
 import org.pcollections.TreePSet;
 
-/** Parts of a log that hold aborted batches. Immutable. */
+/**
+ * Holds the offset ranges of a log's aborted transactions, and tells readers whether a batch was
+ * aborted. Ranges that were evicted from memory are looked up on disk. Immutable.
+ */
 public final class AbortedRanges {
     private static final Comparator<Range> ORDER =
             Comparator.comparingLong(Range::writerId)

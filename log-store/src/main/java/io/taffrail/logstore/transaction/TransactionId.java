@@ -4,7 +4,10 @@ package io.taffrail.logstore.transaction;
 import io.taffrail.model.batch.RecordBatchLayout;
 import java.nio.ByteBuffer;
 
-/** Transaction of a writer, which numbers them from 0. */
+/**
+ * Identifies one transaction by the id of its transactional producer (the writer) and a number that
+ * this producer counts from 0. A batch carries the two as its producer id and producer epoch.
+ */
 public record TransactionId(long writerId, int number) {
 
     /** Returns the transaction of a batch or marker. */

@@ -12,8 +12,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Decision on losses that an operator accepts (I10). Removes their marks, elects a leader as {@code
- * recovery=last-leader} does, and lets a damaged leader remove its damage.
+ * Decides what changes when an operator accepts that partitions may have lost records (I10). It
+ * removes their marks of a possible loss, elects a leader as {@code recovery=last-leader} does, and
+ * lets a leader with a damaged log remove the damage.
  */
 final class AcceptLossDecision {
     private AcceptLossDecision() {}

@@ -14,7 +14,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Decision on a change of rules, quotas and users. */
+/**
+ * Decides whether a change of access rules (ACLs), quotas and users is accepted. It checks the
+ * feature level, conflicts with existing users, and the limit on their total number.
+ */
 final class AccessDecision {
     private AccessDecision() {}
 

@@ -20,8 +20,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Decision on changes of topic settings. Runs the elections that result from them in the same
- * command (P8).
+ * Validates and applies a change of a topic's settings, or of the cluster's defaults for them. Runs
+ * the leader elections that result from it in the same command (P8).
  */
 final class AlterConfigDecision {
     private AlterConfigDecision() {}

@@ -13,7 +13,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Decisions on the requests of brokers about recovery points. */
+/**
+ * Decides the requests with which brokers begin, commit, thin out and expire backups (recovery
+ * points), and report the progress of a restore. It passes the steps of a restore on to {@code
+ * PointRestoreDecision}.
+ */
 final class BackupDecision {
     /**
      * Numbers follow the clock, so that a cluster whose disks were set back to a snapshot uses none

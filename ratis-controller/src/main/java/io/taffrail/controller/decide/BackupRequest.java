@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Request of a broker about recovery points, in a {@link TierRequest.Backup}. */
+/**
+ * Asks the controller, on behalf of a broker, to record one step of taking, expiring or restoring a
+ * backup (a recovery point). It is sent inside a {@code TierRequest.Backup}.
+ */
 public sealed interface BackupRequest {
     /** Start of an attempt under a higher number (B1). */
     record Begin() implements BackupRequest {}

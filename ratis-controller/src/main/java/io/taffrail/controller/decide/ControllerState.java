@@ -7,7 +7,11 @@ import io.taffrail.model.cluster.MetadataImage;
 import io.taffrail.model.cluster.MetadataVersion;
 import java.util.Optional;
 
-/** State of the controllers at one index of their log. Immutable. */
+/**
+ * Holds all that the controllers replicate, at one index of their log: the metadata that brokers
+ * also get, and the state that only controllers need. It decides a command against that state, and
+ * gives the state that follows. Immutable.
+ */
 public record ControllerState(MetadataImage image, ControllerOnlyState ledger) {
     /** State before the first command. */
     public static final ControllerState EMPTY =

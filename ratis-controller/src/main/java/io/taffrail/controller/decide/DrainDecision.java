@@ -18,8 +18,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * Decision that moves replicas off a broker, a few at a time. It chooses replicas and targets from
- * the present state, so that a new active controller can continue the work of the previous one.
+ * Starts the reassignments that move replicas off a broker that is being decommissioned, a few at a
+ * time. It chooses replicas and targets from the present state, so that a new active controller can
+ * continue the work of the previous one.
  */
 public final class DrainDecision {
     private final DecisionBuilder draft;

@@ -17,9 +17,11 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Decision on elections that a client requests (P7). A clean election hands over leadership. An
- * unclean one finds a leader for a partition that has none, or decides between a leader and a
- * replica that contradicts it (I6).
+ * Decides a client's request to elect leaders for some partitions, or for those whose preferred
+ * replica could lead but does not (P7). A clean election favours the broker that the request names,
+ * or else the replicas in their assigned order. An unclean one may lose records: it finds a leader
+ * for a partition that has none, or lets the operator choose when another replica has committed
+ * records that the leader lacks (I6). {@link LeaderElection} ranks the replicas.
  */
 final class ElectLeadersDecision {
     private final DecisionBuilder draft;

@@ -15,7 +15,9 @@ import java.util.OptionalLong;
 import java.util.stream.Stream;
 
 /**
- * Decisions on the throttle of moves, and lookups for commands that move replicas or leaderships.
+ * Sets the bandwidth limit (throttle) for replica reassignments, and removes it once they have
+ * ended. It also has the partition lookups and errors that the commands which move replicas or
+ * leaderships share.
  */
 public final class MoveDecision {
     private MoveDecision() {}

@@ -24,7 +24,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Decision on a step of a restore from a recovery point (B11 to B14). */
+/**
+ * Decides one step of restoring a cluster or a deleted topic from a backup, called a recovery point
+ * (B11 to B14). It checks for conflicts and creates the topics. While a whole cluster's topics are
+ * being created, it refuses other creations and deletions of topics.
+ */
 final class PointRestoreDecision {
     private static final int NAMED = 5;
 

@@ -36,9 +36,10 @@ import java.util.UUID;
 import java.util.stream.Stream;
 
 /**
- * Decision on the first state of a recovered cluster (P24). The surviving controller may have
- * missed any number of changes. So its state gives only names, settings and assignments. The
- * surviving logs decide which topics exist and which replicas may lead.
+ * Computes the first metadata of a cluster that an operator rebuilds from its surviving nodes
+ * (P24). The surviving controller may have missed any number of changes. So its state gives only
+ * names, settings and assignments. The surviving logs decide which topics exist and which replicas
+ * may lead.
  */
 public final class RecoveryDecision {
     /**

@@ -9,7 +9,11 @@ import io.taffrail.model.cluster.PartitionEntry;
 import io.taffrail.model.cluster.TopicImage;
 import java.util.Optional;
 
-/** Decision on a broker's controlled shutdown (P11). */
+/**
+ * Begins a broker's controlled shutdown: the broker leaves every ISR, and other replicas take over
+ * its leaderships (P11). It also tells whether the broker should wait, because a partition would
+ * reject writes without it.
+ */
 public final class ShutdownDecision {
     private ShutdownDecision() {}
 

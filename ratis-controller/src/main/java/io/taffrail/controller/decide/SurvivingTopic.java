@@ -17,7 +17,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Topic that the surviving controller knows, or of which a surviving broker has a log (P24).
+ * Collects what is left of one topic when a cluster is rebuilt from its surviving nodes (P24): its
+ * entry in the surviving controller's metadata, and its logs on the surviving brokers. Either may
+ * be missing.
  *
  * @param known the topic in the controller's metadata
  * @param logs logs by partition, then by broker id

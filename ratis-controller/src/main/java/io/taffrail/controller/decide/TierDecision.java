@@ -16,7 +16,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Decisions on the requests of brokers about tiers. */
+/**
+ * Decides the requests of brokers about tiered storage: it adopts an object store, commits the
+ * leaders' uploads, and tracks the deletion of topics' folders (tiers) there. It passes restores,
+ * take-overs and backups on to their own decisions.
+ */
 final class TierDecision {
     private TierDecision() {}
 

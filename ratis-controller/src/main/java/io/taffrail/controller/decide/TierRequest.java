@@ -14,7 +14,11 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
 
-/** Request of a broker about tiers, in a {@link MetadataCommand.ChangeTiers}. */
+/**
+ * Asks the controller, on behalf of a broker, to change the metadata about tiered storage or
+ * backups. A tier is the folder of one topic in the object store. The request is sent inside a
+ * {@code MetadataCommand.ChangeTiers}.
+ */
 public sealed interface TierRequest {
     /** Adoption of a store that all live brokers have found (S13). */
     record AdoptStore(UUID storeId) implements TierRequest {}

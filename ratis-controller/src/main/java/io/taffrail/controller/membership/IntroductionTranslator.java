@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.UUID;
 
-/** Translator between introductions and their message. */
+/**
+ * Converts a {@code ControllerIntroduction} to and from its protobuf message. With it, a controller
+ * tells the others its identity, addresses and version, and what it knows of their Raft group.
+ */
 public final class IntroductionTranslator {
     private IntroductionTranslator() {}
 

@@ -19,8 +19,9 @@ import java.util.function.Predicate;
 import java.util.stream.Collectors;
 
 /**
- * Translator from the cluster to a {@link BalancePlanBuilder}, and from that to a plan with its
- * figures and warnings. For one thread and one plan.
+ * Plans the reassignments that balance replicas across the brokers. It loads the metadata and the
+ * measured sizes into a {@code BalancePlanBuilder}, runs the balancers, and returns the most urgent
+ * changes with their figures and warnings. For one thread and one plan.
  */
 final class BalancePlanner {
     private static final int NAMED_PARTITIONS = 5;

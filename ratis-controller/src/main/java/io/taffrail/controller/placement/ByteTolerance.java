@@ -6,7 +6,8 @@ import java.util.LongSummaryStatistics;
 import java.util.Map;
 
 /**
- * Differences between the bytes of brokers that a balance accepts. For the thread of its balance.
+ * Says by how many bytes the brokers may differ, in total and within a topic, before a balancing
+ * plan moves replicas between them. For the thread that makes the plan.
  */
 final class ByteTolerance {
     /** Difference that is never worth a move. */

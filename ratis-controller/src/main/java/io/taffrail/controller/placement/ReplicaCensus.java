@@ -6,7 +6,10 @@ import io.taffrail.model.cluster.PartitionEntry;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Numbers of the replicas in a metadata image. Immutable. */
+/**
+ * Counts the partition replicas in a metadata image, on each broker and in the whole cluster.
+ * Immutable.
+ */
 public final class ReplicaCensus {
     private final Map<Integer, Integer> byBroker = new TreeMap<>();
     private int inCluster;

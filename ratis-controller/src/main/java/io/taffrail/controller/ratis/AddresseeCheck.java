@@ -20,11 +20,11 @@ import org.apache.ratis.thirdparty.io.grpc.ServerInterceptor;
 import org.apache.ratis.thirdparty.io.grpc.Status;
 
 /**
- * Filter for messages that other members send to this one. It rejects everything else, because
- * Ratis does not check the addressee. A node whose disk was wiped waits under its old address until
- * the group adds it. Without this check it would answer, vote and acknowledge as the member whose
- * log it lost (P2, P5). Ratis's services for clients and administrators are not needed on this port
- * either.
+ * Rejects Raft messages that are addressed to another controller, which Ratis does not check, and
+ * all calls to Ratis's services for clients and administrators. Otherwise a node whose disk was
+ * wiped would vote and acknowledge, at its old address, as the member whose log it lost (P2, P5). A
+ * message to this controller's fenced name is accepted too, but first raises the format of the data
+ * directory ({@link FormatFence}).
  */
 final class AddresseeCheck implements ServerInterceptor {
     private final ByteString self;

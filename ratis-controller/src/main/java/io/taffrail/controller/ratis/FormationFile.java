@@ -23,9 +23,10 @@ import java.util.stream.Collectors;
 import java.util.zip.CRC32C;
 
 /**
- * File {@value #NAME} in Raft's folder, with the formation. It has lines of {@code key=value}. The
- * last line is the checksum of all lines before it. Peers have the form {@code <name> <raft
- * address> <API address>} and are separated by commas.
+ * Reads and writes the file {@value #NAME} in Raft's folder, which records how this controller's
+ * Raft group is formed: the cluster id, the peers, the stage reached and the feature level. It has
+ * lines of {@code key=value}. The last line is the checksum of all lines before it. Peers have the
+ * form {@code <name> <raft address> <API address>} and are separated by commas.
  */
 final class FormationFile {
     static final String NAME = "forming";

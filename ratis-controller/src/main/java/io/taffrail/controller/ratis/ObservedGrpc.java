@@ -27,9 +27,9 @@ import org.apache.ratis.statemachine.SnapshotInfo;
 import org.apache.ratis.thirdparty.io.netty.handler.ssl.SslContext;
 
 /**
- * Transport of Ratis over gRPC that also shows each answer of a follower to a {@link
- * MajorityCheck}, and lets a {@link FormatFence} address what a leader sends. Ratis creates it by
- * its name.
+ * Extends the gRPC transport of Ratis with two hooks. A {@code MajorityCheck} sees each answer of a
+ * Raft follower, and a {@code FormatFence} sets the addressee of what the leader sends. It also
+ * lets outgoing connections use TLS independently of the port. Ratis creates it by its name.
  */
 final class ObservedGrpc implements RpcType {
     private static final String CHECK = "taffrail.majority.check";

@@ -12,7 +12,10 @@ import org.apache.ratis.protocol.RaftPeerId;
 import org.apache.ratis.protocol.SetConfigurationRequest;
 import org.apache.ratis.protocol.TransferLeadershipRequest;
 
-/** Factory for requests to the member in this process. Each request has its own id. */
+/**
+ * Builds the Ratis requests that a controller submits to its own Raft server: to append a command,
+ * change the members, or hand over leadership. Each request has its own id.
+ */
 final class RaftCalls {
     private static final long TRANSFER_MILLIS = 3_000;
 

@@ -29,9 +29,9 @@ import org.apache.ratis.thirdparty.io.netty.handler.ssl.SupportedCipherSuiteFilt
 import org.apache.ratis.thirdparty.io.netty.util.AsciiString;
 
 /**
- * Start of connections to the Raft port. Ratis's own TLS settings cannot accept plaintext too,
- * which securing a running cluster needs. The API port has a similar class, because Ratis has its
- * own copy of gRPC.
+ * Chooses TLS or plaintext for each new connection to the Raft port, by its first byte, and checks
+ * the TLS handshake. Ratis's own TLS settings cannot accept plaintext too, which securing a running
+ * cluster needs. The API port has a similar class, because Ratis has its own copy of gRPC.
  */
 final class RaftNegotiator implements InternalProtocolNegotiator.ProtocolNegotiator {
     private final RaftTls tls;

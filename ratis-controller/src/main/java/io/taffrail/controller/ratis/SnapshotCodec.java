@@ -27,8 +27,9 @@ import org.pcollections.PMap;
 import org.pcollections.PSet;
 
 /**
- * Codec for a state in a snapshot: a {@link ControllerSnapshot}, then the changes, each preceded by
- * its length.
+ * Converts the controllers' state to and from the bytes of a Raft snapshot. These are a {@code
+ * ControllerSnapshot}, then the changes that rebuild the metadata image, each preceded by its
+ * length.
  */
 final class SnapshotCodec {
     private SnapshotCodec() {}

@@ -31,8 +31,9 @@ import java.util.concurrent.Semaphore;
 import java.util.function.Supplier;
 
 /**
- * Plans for new assignments that clients ask for. They are made one at a time, because a large one
- * takes seconds. Thread-safe.
+ * Answers clients' requests for a reassignment plan, which balances replicas or changes a topic's
+ * replication factor. It only computes plans, and moves nothing. They are made one at a time,
+ * because a large one takes seconds. Thread-safe.
  */
 final class AssignmentPlans {
     private static final int MAX_REASSIGNMENTS = 10_000; // limit for one request

@@ -18,9 +18,9 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Defaults of retention and compaction that the brokers have sent to the active controller. A
- * finalize and a new topic store the controller's, so those must not differ from any broker's
- * (P32). Thread-safe.
+ * Remembers the defaults of retention and compaction that each broker has sent to the active
+ * controller, and refuses a new topic or a finalize of the feature level if they differ from the
+ * controller's. Both would store the controller's defaults in topics (P32). Thread-safe.
  */
 final class BrokerDefaults {
     private final Map<Integer, Map<String, String>> byBroker = new ConcurrentHashMap<>();

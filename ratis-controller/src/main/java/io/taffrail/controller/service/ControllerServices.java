@@ -31,8 +31,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Services around a member of the quorum, and the duties of the active controller. They are created
- * before the member. Pass {@link #events} to the member, and then the member to {@link #attach}.
+ * Assembles a controller's gRPC services and the periodic duties of the active controller, and
+ * passes Raft's events on to them. They are created before this node's member of the Raft group.
+ * Pass {@link #events} to the member, and then the member to {@link #attach}.
  */
 public final class ControllerServices implements AutoCloseable {
     private static final Logger log = LoggerFactory.getLogger(ControllerServices.class);

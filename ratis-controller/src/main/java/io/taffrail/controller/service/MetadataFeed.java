@@ -22,9 +22,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * Metadata feed with the changes that were applied here. Every controller may serve it, because
- * only committed entries are applied. The thread that applies them only adds them to the ring.
- * Another thread sends them.
+ * Streams the metadata changes that this controller has applied to the brokers that watch them.
+ * Every controller may serve this feed, because only committed entries are applied. The thread that
+ * applies them only adds them to a ring buffer. Another thread sends them.
  */
 final class MetadataFeed extends MetadataServiceGrpc.MetadataServiceImplBase {
     private static final int RING_DELTAS = 1_000;

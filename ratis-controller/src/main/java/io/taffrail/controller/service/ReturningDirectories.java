@@ -10,8 +10,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Proposer of the steps of {@link DirectoryReturn} that precede a broker's session (P18). Runs on
- * the controller's thread.
+ * Brings a broker's offline data directory back before the broker opens its session, by proposing
+ * the steps of {@code DirectoryReturn} one at a time (P18). Runs on the controller's thread.
  */
 final class ReturningDirectories {
     private final CommandProposer proposer;

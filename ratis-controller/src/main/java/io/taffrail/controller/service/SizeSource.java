@@ -14,7 +14,10 @@ import io.taffrail.model.cluster.BrokerEntry;
 import io.taffrail.model.cluster.MetadataImage;
 import java.util.concurrent.CompletableFuture;
 
-/** Source of the sizes that decommissionings need. Thread-safe. */
+/**
+ * Asks a broker for the sizes of partitions and the free space of disks, which the controller needs
+ * to move replicas off a broker that is being decommissioned. Thread-safe.
+ */
 @FunctionalInterface
 interface SizeSource {
     /**

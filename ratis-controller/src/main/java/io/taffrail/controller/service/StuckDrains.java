@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.Predicate;
 
-/** Notices about decommissionings that can start no further move. Pure. */
+/**
+ * Builds the health problem that tells an operator that a broker's decommissioning can start no
+ * further move of a replica, and why. Pure.
+ */
 final class StuckDrains {
     private StuckDrains() {}
 

@@ -26,7 +26,8 @@ import java.util.TreeSet;
 import java.util.function.Supplier;
 
 /**
- * Converter from clients' requests to commands. The active controller chooses the values that a
+ * Converts clients' administrative requests, about topics and also about brokers, access and tiered
+ * storage, into commands for the controllers' log. The active controller chooses the values that a
  * request omits, and puts them into the command.
  */
 final class TopicRequests {

@@ -16,9 +16,10 @@ import java.util.UUID;
 import java.util.stream.Collectors;
 
 /**
- * Lists the recovery points that one cluster has in an object store, and chooses among them for a
- * restore. The index of a backup attempt that was never committed is as complete as the others, so
- * it counts as a recovery point too (B8).
+ * The recovery points that one cluster has in an object store, as {@link BackupStore} has listed
+ * them. For a restore, {@link #choose} picks the cluster if the store has several, and {@link
+ * #upTo} returns its points up to a time. A backup attempt that wrote its index but was never
+ * committed counts as a point too, because that index is complete (B8).
  *
  * @param points the newest first
  * @param successors clusters that have taken over from this one

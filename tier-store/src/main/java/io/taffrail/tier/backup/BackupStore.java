@@ -29,8 +29,9 @@ import java.util.function.LongSupplier;
 import java.util.stream.Stream;
 
 /**
- * Recovery points in a store. Every download is compared with its checksum. Thread-safe. All
- * methods block.
+ * Reads and writes backups (recovery points) in the object store, and checks which cluster may
+ * write them. Each backup has an index that lists its data objects. Every download is compared with
+ * its checksum. Thread-safe. All methods block.
  *
  * @param maxIndexBytes size of the largest index that this process has memory for
  */

@@ -23,8 +23,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Deletion of the objects that no recovery point of a cluster can need (B8). Indexes go first, so
- * that none is left without its objects. All methods block.
+ * Deletes from the object store what none of a cluster's remaining backups (recovery points) can
+ * need (B8), and reports objects that the newest backup lacks. Indexes go first, so that none is
+ * left without its objects. All methods block.
  */
 public record BackupSweep(BackupStore backups, UUID clusterId) {
     private static final long EVERY_ATTEMPT = Long.MAX_VALUE - 1;

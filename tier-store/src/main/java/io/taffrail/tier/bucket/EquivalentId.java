@@ -7,8 +7,9 @@ import java.nio.ByteBuffer;
 import java.util.UUID;
 
 /**
- * Topic ids under which the entries of another topic are valid, because both give the same
- * checksums. Pure.
+ * Computes a new topic id that gives the same batch checksums as another one. The checksum of a
+ * stored batch covers its topic's id, so only such an id lets a restored topic use the old batches
+ * unchanged. Pure.
  */
 public final class EquivalentId {
     private EquivalentId() {}

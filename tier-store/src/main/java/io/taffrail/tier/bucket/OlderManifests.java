@@ -15,7 +15,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Search of one partition for {@link OlderManifestRecords} (S14). For one thread. Blocks.
+ * Searches a tiered partition's older manifests for records that are still in the object store,
+ * although they lie below the log start of its highest manifest (S14). The result is an {@code
+ * OlderManifestRecords}. For one thread. Blocks.
  *
  * @param sizes data objects in the store, in the order in which they were written
  */

@@ -16,8 +16,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Check of all that a restore of one partition needs: it downloads every object of the highest
- * manifest. The partition's leader may be running. For one thread. Blocks.
+ * Verifies that a tiered partition can be restored from the object store, by downloading every
+ * object of its highest manifest. The partition's leader may be running. For one thread. Blocks.
  */
 public final class PartitionCheck {
     /** Offsets that cannot be read from the store, and why. The end is exclusive. */

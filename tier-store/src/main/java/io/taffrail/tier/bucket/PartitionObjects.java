@@ -26,8 +26,9 @@ import java.util.Optional;
 import java.util.function.Predicate;
 
 /**
- * Objects of one partition in a store. Every download is compared with the checksum of its
- * reference (S12). Thread-safe. All methods block.
+ * Reads and lists the manifests, index pages and data objects of one tiered partition in the object
+ * store, and writes its manifests. Every download is compared with the checksum of its reference
+ * (S12). Thread-safe. All methods block.
  */
 public record PartitionObjects(ObjectStore store, int partition) {
     private static final int ATTEMPTS = 3;

@@ -9,7 +9,11 @@ import io.taffrail.tier.store.RetryingStore;
 import io.taffrail.tier.store.StoreException;
 import java.util.UUID;
 
-/** Object by which brokers recognise their cluster's store (S13). All methods block. */
+/**
+ * Writes and looks for the marker object by which brokers recognise that they all use their
+ * cluster's object store (S13). It also probes whether a broker may list, write, read and delete
+ * there. All methods block.
+ */
 public final class StoreMarker {
     private static final String FOLDER = "stores/";
 

@@ -12,7 +12,8 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Topic in a store, as its newest manifest describes it.
+ * Describes a tiered topic that was found in the object store, according to its newest manifest,
+ * and what a restore of each partition would give.
  *
  * @param clusterId cluster that wrote that manifest
  * @param partitions all partitions, in order

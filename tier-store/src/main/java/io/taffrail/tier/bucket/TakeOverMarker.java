@@ -9,8 +9,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Object in a tier that names the tier that has taken it over. If the former cluster comes back, it
- * must neither trust nor delete what is there (S14). All methods block.
+ * Writes and reads the marker object which says that a topic's folder in the object store (its
+ * tier) has been taken over, and by which other tier. If the former cluster comes back, it must
+ * neither trust nor delete what is there (S14). All methods block.
  */
 public final class TakeOverMarker {
     private TakeOverMarker() {}

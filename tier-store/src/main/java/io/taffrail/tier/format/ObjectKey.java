@@ -11,7 +11,10 @@ import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** Place of an object in a store. {@link #toString} returns its key. */
+/**
+ * Builds and parses the key (path) under which a tiered partition's manifest, index page or data
+ * object lies in the object store. {@link #toString} returns that key.
+ */
 public record ObjectKey(Kind kind, int partition, ObjectName name) {
     private static final Pattern KEY =
             Pattern.compile(

@@ -15,7 +15,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * Chunks, footers and pages that the readers of a broker share (S10). Thread-safe. Never blocks.
+ * Caches what all readers of a broker download from the object store: chunks of record batches, and
+ * the footers and index pages that locate them (S10). Thread-safe. Never blocks.
  */
 public final class TierCache {
     /** Time in which the reader that asked for a chunk must come for it. */

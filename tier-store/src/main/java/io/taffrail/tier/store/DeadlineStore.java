@@ -4,7 +4,10 @@ package io.taffrail.tier.store;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** Store whose calls fail if those of another one hang. Thread-safe. */
+/**
+ * Wraps an object store and runs its calls on other threads, so that a call that hangs fails
+ * instead of blocking its caller forever. Thread-safe.
+ */
 record DeadlineStore(ObjectStore store, StoreRequestThreads threads) implements ObjectStore {
     private <T> T call(String verb, String key, StoreRequestThreads.Request<T> request)
             throws StoreException {

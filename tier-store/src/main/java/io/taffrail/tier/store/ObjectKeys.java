@@ -4,7 +4,10 @@ package io.taffrail.tier.store;
 import java.util.Arrays;
 import java.util.regex.Pattern;
 
-/** Syntax of the keys of an {@link ObjectStore}. No valid key leads out of a directory. */
+/**
+ * Checks the syntax of object names (keys) and folder names in an {@code ObjectStore}. No valid key
+ * leads out of a directory.
+ */
 public final class ObjectKeys {
     private static final Pattern PART = Pattern.compile("(?!\\.\\.?$)[a-z0-9.-]+");
 

@@ -16,8 +16,9 @@ import software.amazon.awssdk.core.exception.SdkServiceException;
 import software.amazon.awssdk.http.SdkHttpResponse;
 
 /**
- * Translation of the SDK's exceptions into kinds and advice. The codes are those of the page "Error
- * responses" in the API reference of S3. Thread-safe.
+ * Translates the AWS SDK's exceptions into a {@code StoreException} of the right kind, with advice
+ * for the operator. The codes are those of the page "Error responses" in the API reference of S3.
+ * Thread-safe.
  */
 final class S3Failures {
     /** Request to a store, with the permission that it needs. */

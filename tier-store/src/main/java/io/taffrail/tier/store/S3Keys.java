@@ -23,7 +23,8 @@ import software.amazon.awssdk.profiles.ProfileFileSystemSetting;
 import software.amazon.awssdk.utils.SdkAutoCloseable;
 
 /**
- * Keys from the first source that is set up, in the order of the SDK. Thread-safe.
+ * Provides the AWS credentials for S3 from the first source that is set up, in the order of the
+ * SDK. Thread-safe.
  *
  * <p>The SDK's own chain takes the first source that <i>answers</i>, and keeps it. So one failure
  * of STS would give a pod the role of its machine (aws/aws-sdk-java-v2#3896).

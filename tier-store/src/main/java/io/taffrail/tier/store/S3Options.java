@@ -4,7 +4,8 @@ package io.taffrail.tier.store;
 import java.util.Optional;
 
 /**
- * Form of the requests to a bucket.
+ * Holds and validates the options for requests to an S3 bucket: how the URL names the bucket,
+ * server-side encryption, and the storage class.
  *
  * @param encryption value of {@code x-amz-server-side-encryption}; empty for the bucket's default
  * @param kmsKey id, alias or ARN of a key; empty for the store's default

@@ -13,9 +13,10 @@ import software.amazon.awssdk.identity.spi.IdentityProvider;
 import software.amazon.awssdk.identity.spi.IdentityProviders;
 
 /**
- * Signature version 4 with {@code UNSIGNED-PAYLOAD}. The SDK does this only with TLS. Without TLS
- * it would read each object a second time, for its SHA-256. The signature still covers the header
- * {@code ObjectContent-MD5}, which the store compares with the body. Thread-safe.
+ * Signs S3 requests with signature version 4 and {@code UNSIGNED-PAYLOAD}, also without TLS. The
+ * SDK does this only with TLS, and would otherwise read each object a second time, for its SHA-256.
+ * The signature still covers the header {@code Content-MD5}, which the server compares with the
+ * body. Thread-safe.
  */
 final class S3Signing implements AwsV4AuthScheme, AwsV4HttpSigner {
     private final AwsV4HttpSigner standard = AwsV4HttpSigner.create();

@@ -12,8 +12,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Address of a store. Keys are not settings, because settings are shown to users. For the same
- * reason, the messages of the checks do not repeat a value.
+ * Says where an object store is, in a directory or an S3 bucket, checks that address, and opens the
+ * store. It holds no access keys, because settings are shown to users. For the same reason, the
+ * messages of its checks do not repeat the rejected value.
  *
  * @param location path of a directory, or {@code s3://bucket[/prefix]}; a directory ignores the
  *     other components

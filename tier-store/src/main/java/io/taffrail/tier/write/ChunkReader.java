@@ -9,7 +9,9 @@ import java.nio.ByteBuffer;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Reader of a log's entries into one buffer, so that an upload leaves no garbage. For one thread.
+ * Reads a local log's batches for an upload to the object store. It reuses one buffer, so that an
+ * upload leaves no garbage, and pauses between reads to spare the processor unless the upload is
+ * urgent. For one thread.
  */
 final class ChunkReader {
     /**

@@ -21,8 +21,9 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * First reading of the entries of an upload. Verifies them (S12), and describes them as chunks. For
- * one thread. Blocks.
+ * Makes the first of two passes over the batches of an upload to the object store. It verifies them
+ * (S12), feeds the object's digest, and divides them into chunks of about 1 MiB, each described by
+ * its offsets, timestamps and aborted batches. For one thread. Blocks.
  */
 final class ChunkScan {
     /** Size of a chunk. With its header, such an array fits into one region of the heap. */

@@ -24,8 +24,9 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Step from one manifest to the next: drops what has expired, adds an object, and moves objects
- * into and out of pages. For one thread at a time. Blocks.
+ * Builds and uploads the next manifest of a tiered partition, which lists its objects in the object
+ * store. It drops what has expired, adds an object, and moves the list's items into and out of
+ * separate index pages. For one thread at a time. Blocks.
  */
 public final class ManifestUpdate {
     /**

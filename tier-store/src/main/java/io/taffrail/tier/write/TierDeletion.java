@@ -15,9 +15,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Deletion of a retired tier, which stops for good when somebody puts objects back (S7). Its {@link
- * TierDeletionProgress} is in the store, so that any broker can continue. For one thread at a time.
- * Blocks.
+ * Deletes, step by step, a folder in the object store that its topic no longer uses (a retired
+ * tier). It stops for good when somebody puts objects back (S7). Its {@code TierDeletionProgress}
+ * is in the object store, so that any broker can continue. For one thread at a time. Blocks.
  */
 public final class TierDeletion {
     /** States of a deletion. Their names are stored. */

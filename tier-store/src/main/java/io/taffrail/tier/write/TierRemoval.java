@@ -17,8 +17,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Removal of a tier whose cluster is gone, such as a rehearsal. It deletes nothing outside the
- * tier's folder but its own markers of a take-over. It can be repeated after a failure. Blocks.
+ * Plans and carries out the removal of a topic's folder in the object store (a tier) whose cluster
+ * is gone, such as one that only rehearsed a restore. It deletes nothing outside that folder but
+ * its own markers of a take-over. It can be repeated after a failure. Blocks.
  *
  * @param dependents tiers that were restored from it, and so need its objects
  * @param claimed tiers in which it has a marker of a take-over

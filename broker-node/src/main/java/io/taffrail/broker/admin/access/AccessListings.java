@@ -17,7 +17,10 @@ import io.taffrail.model.access.User;
 import java.util.List;
 import java.util.stream.Stream;
 
-/** Listings of rules, quotas and users. They cost only as much as what they show. Pure. */
+/**
+ * Builds the responses that list the cluster's access rules, Kafka ACLs, quotas and users, and the
+ * response that tells a caller its own rights. A listing costs only as much as what it shows. Pure.
+ */
 final class AccessListings {
     private AccessListings() {}
 

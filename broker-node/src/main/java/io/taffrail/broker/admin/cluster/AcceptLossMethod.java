@@ -27,7 +27,8 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * AdminService.AcceptLoss. This broker selects the partitions, and the active controller decides.
+ * Serves AdminService.AcceptLoss, with which an operator accepts that partitions may have lost
+ * acknowledged records. This broker selects the partitions, and the active controller decides.
  */
 public final class AcceptLossMethod {
     private static final Duration AT_MOST = Duration.ofSeconds(45);

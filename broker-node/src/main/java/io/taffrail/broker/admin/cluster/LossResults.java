@@ -26,8 +26,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 
 /**
- * Results of one call of AcceptLoss. Asks the leaders for the offsets, and waits until the deadline
- * for those that remove damage. Thread-safe.
+ * Builds the results of one AcceptLoss call, which tell the operator which offsets each partition
+ * may have lost. It asks the partitions' leaders for the offsets, and waits until the deadline for
+ * leaders that are still removing damaged records. Thread-safe.
  */
 record LossResults(
         ClusterView view,

@@ -31,7 +31,10 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** ProgressService: reports to other brokers the progress of the replicas whose leader is here. */
+/**
+ * Serves ProgressService, which tells other brokers the state of the partitions that this broker
+ * leads: their offsets, sizes and traffic, and the lag of each follower.
+ */
 public final class ProgressMethod {
     /**
      * Maximum time to look up a partition. After that, the response leaves it out, as if another

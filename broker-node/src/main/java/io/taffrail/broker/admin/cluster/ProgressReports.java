@@ -27,8 +27,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Client for the progress of replicas. It asks all leaders at the same time. The reports lack the
- * partitions of leaders that do not answer within a second.
+ * Asks the leaders of partitions for their offsets, sizes and follower lag, as the client of
+ * ProgressService. It asks all leaders at the same time. The reports lack the partitions of leaders
+ * that do not answer within a second.
  */
 public final class ProgressReports {
     private static final Logger log = LoggerFactory.getLogger(ProgressReports.class);

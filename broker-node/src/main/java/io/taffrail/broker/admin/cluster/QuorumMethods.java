@@ -14,8 +14,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Methods of AdminService that change the controllers' group. The active controller gets the
- * requests unchanged.
+ * Serves the methods of AdminService that add or remove a controller, or transfer the leadership of
+ * the controllers' Raft group. The active controller gets the requests unchanged, except that a
+ * transfer without a target first asks it for the successor.
  */
 public final class QuorumMethods {
     /** Long enough to copy the whole state to a new controller. */

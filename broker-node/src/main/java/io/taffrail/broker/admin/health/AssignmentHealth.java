@@ -14,7 +14,9 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Findings about changes of replicas that have not ended. Each method walks over all partitions.
+ * Finds the health problems that unfinished reassignments cause: partitions with too few replicas,
+ * reassignments that cannot end, and other replicas that a reassignment's throttle slows down. Each
+ * method walks over all partitions.
  */
 public final class AssignmentHealth {
     private AssignmentHealth() {}

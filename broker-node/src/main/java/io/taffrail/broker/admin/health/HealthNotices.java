@@ -13,7 +13,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Texts about states that leave a cluster healthy, but that its operator should know. */
+/**
+ * Builds health notices, which describe states that leave a cluster healthy but that its operator
+ * should know: an upgrade that is not finalized, a rack that the cluster cannot do without, and a
+ * journal that is not in use.
+ */
 final class HealthNotices {
     private HealthNotices() {}
 

@@ -9,7 +9,10 @@ import io.taffrail.model.config.TopicDefaults;
 import io.taffrail.model.config.TopicSetting;
 import java.util.List;
 
-/** Finding that topics accept larger batches than a broker serves to Kafka's clients. Pure. */
+/**
+ * Builds the health notice for topics whose {@code max.message.bytes} is above the largest batch
+ * that a broker serves to Kafka's clients. Kafka's consumers would stop at such a batch. Pure.
+ */
 public final class KafkaBatchLimit {
     private KafkaBatchLimit() {}
 

@@ -45,8 +45,10 @@ import java.util.function.Supplier;
 import java.util.stream.Stream;
 
 /**
- * StorageService: describes the journal, the damaged logs, failed compactions and the object store
- * of this broker. Thread-safe. Never waits for the disk.
+ * Serves StorageService, which reports this broker's part of the cluster's health: the state of its
+ * journal, its damaged logs, failed compactions, problems with the object store, and other notices.
+ * On request, it also tests whether this broker can use the object store. Thread-safe. Never waits
+ * for the disk.
  */
 public final class StorageMethod {
     public static final int MAX_PARTITIONS = 500;

@@ -7,7 +7,10 @@ import io.taffrail.model.cluster.BrokerEntry;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Source of the state of any broker's files. Thread-safe. */
+/**
+ * Asks any broker, this one included, for its report on its disk, logs and object store, as {@code
+ * StorageMethod} builds it. Thread-safe.
+ */
 @FunctionalInterface
 public interface StorageReports {
     /** Asks a broker. Completes with empty if it does not answer within a second. */

@@ -6,7 +6,10 @@ import io.grpc.Deadline;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 
-/** Time that is left for the current call. */
+/**
+ * Computes how long the handler of the current gRPC call may wait. That is less than the client's
+ * deadline allows, so that the reason of a failure still reaches the client.
+ */
 public final class CallDeadline {
     private CallDeadline() {}
 

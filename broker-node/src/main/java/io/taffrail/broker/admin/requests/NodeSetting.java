@@ -2,7 +2,7 @@
 package io.taffrail.broker.admin.requests;
 
 /**
- * Key of a node's configuration, as administrators may see it.
+ * One setting of a node's configuration, with its value and origin, as administrators may see it.
  *
  * @param value value in effect. A URL loses its user, password and query, which may be secret
  * @param source origin of the value; empty for the default

@@ -11,7 +11,10 @@ import io.taffrail.model.cluster.MetadataChange.PartitionChanged;
 import io.taffrail.model.cluster.PartitionEntry;
 import java.util.Optional;
 
-/** Readers for the active controller's results, one for each partition of a change. */
+/**
+ * Reads the result that the active controller returns for each partition of a change, such as an
+ * election or a reassignment: which partition it is, and its new state.
+ */
 public final class PartitionOutcomes {
     private PartitionOutcomes() {}
 

@@ -11,7 +11,10 @@ import io.taffrail.api.v1.ReplicaDescription;
 import io.taffrail.api.v1.ReplicaProgress;
 import io.taffrail.broker.replication.tier.UploadProgress;
 
-/** Translator of the leaders' progress reports to what clients see of them. */
+/**
+ * Adds what a partition's leader reports to the description that clients get: the log's offsets,
+ * each replica's lag, and the progress of uploads to the object store.
+ */
 public final class ProgressDescriptions {
     private ProgressDescriptions() {}
 

@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Targets of one DeleteRecords request that other brokers lead. Each of these brokers gets one
- * request. Targets may be added by any thread. {@link #send} must be called once, after all of them
- * were added.
+ * Collects the partitions of one DeleteRecords request that other brokers lead, and forwards them
+ * in one request to each of these brokers. Any thread may add targets. {@link #send} must be called
+ * once, after all of them were added.
  */
 final class DeletionForwarding {
     private final RequestForwarder forwarding;

@@ -18,8 +18,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Proves that a recovery point can bring back a topic, before that topic is deleted (B21). A point
- * reuses the objects of earlier ones, so its success says nothing about those. Thread-safe.
+ * Verifies that a backup (a recovery point) can bring back a topic, before that topic is deleted
+ * (B21). A backup reuses objects that earlier ones uploaded, so its success does not prove that
+ * those are still intact. Thread-safe.
  */
 final class DeletionPointCheck {
     /** Size up to which a topic is downloaded. In a larger one, only the objects' sizes count. */

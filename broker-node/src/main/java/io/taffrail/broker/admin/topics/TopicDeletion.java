@@ -30,7 +30,11 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** DeleteTopic, with the recovery point that comes before it (B21). Thread-safe. */
+/**
+ * Serves AdminService.DeleteTopic. If the topic is backed up, it first stops the topic's writes,
+ * and takes and verifies a last backup (a recovery point), so that the deletion can be undone
+ * (B21). A request can skip that backup. Thread-safe.
+ */
 public final class TopicDeletion {
     private static final Logger LOG = LoggerFactory.getLogger(TopicDeletion.class);
     private static final Duration COMMAND_AT_MOST = Duration.ofSeconds(30);

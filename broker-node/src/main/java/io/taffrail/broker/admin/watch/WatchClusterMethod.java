@@ -17,7 +17,10 @@ import java.util.concurrent.Future;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
-/** AdminService.WatchCluster. */
+/**
+ * Serves AdminService.WatchCluster, which streams to a client the present brokers, topics,
+ * partitions and active controller, and then their changes.
+ */
 public final class WatchClusterMethod {
     /**
      * Interval for checking the active controller, because its change alone creates no new image.

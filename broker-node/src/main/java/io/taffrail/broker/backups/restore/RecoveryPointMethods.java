@@ -58,7 +58,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Methods of AdminService that list, take and restore recovery points (B10 to B16). Thread-safe.
+ * Serves the methods of AdminService that list and take the cluster's backups (recovery points),
+ * and that restore the cluster or one topic from them (B10 to B16). A broker runs one restore at a
+ * time, because each holds a backup's index in memory. Thread-safe.
  */
 public final class RecoveryPointMethods {
     private static final Logger LOG = LoggerFactory.getLogger(RecoveryPointMethods.class);

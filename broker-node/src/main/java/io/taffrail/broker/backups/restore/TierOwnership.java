@@ -16,9 +16,10 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Checks that a restored topic is the only owner of its former tiers (S14), and that this cluster
- * does not delete them (S7). No option overrides them. Refusals are thrown for the client.
- * Thread-safe. Blocks.
+ * Guards the restore of a topic from tiers, the folders of the object store that hold its segments.
+ * It checks that the restored topic is the only owner of its former tiers (S14) and that this
+ * cluster does not delete them (S7), and it marks a take-over in the object store. No option
+ * overrides these checks, and refusals are thrown for the client. Thread-safe. Blocks.
  */
 record TierOwnership(ObjectStore store, MetadataImage image) {
 

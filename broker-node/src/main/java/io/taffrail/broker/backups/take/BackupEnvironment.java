@@ -22,7 +22,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Services of the broker that backups use.
+ * Gives the backup code the broker's services and settings. It also says which broker takes the
+ * backups, retries work while the object store is unavailable, and sends backup commands to the
+ * controllers.
  *
  * @param memoryBytes heap for records on their way to the store, and as much for the way back
  * @param ids returns random ids

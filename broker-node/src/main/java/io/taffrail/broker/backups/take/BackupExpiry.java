@@ -22,7 +22,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Expiry of recovery points and deletion of their objects (B8), at the broker that takes them.
+ * Expires old backups (recovery points) and deletes their objects from the object store (B8), at
+ * the broker that takes the backups. It also notices when objects of the newest backup are missing.
  * Belongs to the timer's thread, but any thread may ask for its findings.
  */
 public final class BackupExpiry {

@@ -26,7 +26,11 @@ import java.util.UUID;
 import java.util.function.LongFunction;
 import java.util.function.LongUnaryOperator;
 
-/** Decisions about recovery points. Pure. Simulations override its methods to plant bugs. */
+/**
+ * Makes the decisions about backups (recovery points), such as which uploaded pieces of a log the
+ * next backup can reuse, how long to pause after a failure, and which backups expire. Pure.
+ * Simulations override its methods to plant bugs.
+ */
 public class BackupPlan {
     public static final String RESTORE_IN_PROGRESS =
             "a restore is in progress. Wait for it, or exclude its topics with backup.enable=false";

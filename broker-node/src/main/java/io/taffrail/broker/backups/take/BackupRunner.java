@@ -22,8 +22,9 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.event.Level;
 
 /**
- * Schedule of the recovery points, at the broker that takes them (B1). Belongs to the timer's
- * thread, but any thread may ask for the {@link #obstacle}.
+ * Starts a backup (a recovery point) when one is due or requested, and tries again after a failure.
+ * It acts only at the broker that takes the cluster's backups (B1). Belongs to the timer's thread,
+ * but any thread may ask for the {@link #obstacle}.
  */
 public final class BackupRunner {
     private static final Logger LOG = LoggerFactory.getLogger(BackupRunner.class);

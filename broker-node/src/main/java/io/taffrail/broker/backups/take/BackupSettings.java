@@ -6,7 +6,8 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Schedule of backups.
+ * This broker's settings for backups (recovery points): how often to take one, how long to keep
+ * them, and whether an object store is configured.
  *
  * @param interval time between two recovery points; empty if backups are off
  * @param retention time that this broker wants the cluster to be able to go back

@@ -25,8 +25,9 @@ import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Checks of the positions of a commit, before the coordinator decides (G10, G16). The usual commit
- * of an owner waits for nothing. Thread-safe.
+ * Checks the offsets that a consumer or a transaction commits against the metadata and the
+ * partitions' logs, before the coordinator decides (G10, G16). The usual commit, by the member that
+ * owns the partition, waits for nothing. Thread-safe.
  */
 public final class CommitChecks {
     private static final Duration CONFIRMATION = Duration.ofSeconds(1);

@@ -42,8 +42,9 @@ import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 
 /**
- * Answers of a coordinator on this broker to single requests, which come from this broker or from
- * another one. All futures fail with a {@link io.grpc.StatusRuntimeException}. Thread-safe.
+ * Answers single requests about groups, transactions and queues, by passing each to the right part
+ * of a coordinator on this broker and building the response. The requests come from this broker or
+ * from another one. All futures fail with a {@link io.grpc.StatusRuntimeException}. Thread-safe.
  */
 public final class CoordinatorAnswers {
 

@@ -39,7 +39,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
 import java.util.stream.Stream;
 
-/** Answers of one coordinator to requests about writers and their transactions. Thread-safe. */
+/**
+ * Answers the requests about transactional producers (writers) at one coordinator, such as opening
+ * or closing a producer and ending its transaction. It turns them into the coordinator's events,
+ * and refuses a caller that uses another principal's producer. Thread-safe.
+ */
 final class WriterAnswers {
     private static final int USUAL_TIMEOUT_MS = 10_000;
 

@@ -2,7 +2,8 @@
 package io.taffrail.broker.coordinator.state;
 
 /**
- * Stored lease of a group (G19).
+ * The stored record that a holder outside the coordinator, such as a Kafka gateway, manages a
+ * group's members and assignments for now (G19). The lease ends unless its holder renews it.
  *
  * @param number fencing token from the sequence of grants (G1)
  * @param protocol label that the holder named when it took the lease

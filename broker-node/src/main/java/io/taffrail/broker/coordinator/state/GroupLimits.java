@@ -5,8 +5,9 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 
 /**
- * Limits for the memory of all consumer groups on one broker (G18). Each part has its own share, so
- * that groups still get members and commits when their stored state is full.
+ * Divides the memory limit for all consumer groups on one broker between stored state, members and
+ * requests (G18), and limits the duration of transactions. Each part has its own share of the
+ * memory, so that groups still get members and commits when their stored state is full.
  *
  * @param maxBytes sum of the shares
  * @param transactionMs longest time for which a transaction may hold up readers (T8)

@@ -4,9 +4,13 @@ package io.taffrail.broker.coordinator.state;
 import java.util.Optional;
 
 /**
- * Record of the coordinator's log. Its key is the group id, for {@link OfPartition} with the
- * partition, for {@link OfPending} with the writer, and for {@link OfWriter} the id of the writer.
- * An empty value deletes the key. Only the last record of each key counts (G5).
+ * A record in a coordinator's partition of {@code __groups}. It stores the state of a group, of one
+ * of its partitions, of a transactional producer (writer), or of offsets that wait for a
+ * transaction.
+ *
+ * <p>Its key is the group id, for {@link OfPartition} with the partition, for {@link OfPending}
+ * with the writer, and for {@link OfWriter} the id of the writer. An empty value deletes the key.
+ * Only the last record of each key counts (G5).
  */
 public sealed interface GroupRecord {
     String groupId();

@@ -5,7 +5,11 @@ import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import java.util.Optional;
 
-/** Refusals that the decisions about groups and about transactional writers have in common. */
+/**
+ * Builds the errors that the decisions about groups and about transactional producers have in
+ * common: an unknown group or partition, an invalid group id, and a kind of group that this version
+ * cannot serve.
+ */
 public final class GroupRefusals {
     private GroupRefusals() {}
 

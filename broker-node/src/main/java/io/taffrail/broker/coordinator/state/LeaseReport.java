@@ -7,7 +7,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * View of a leased group that its holder sends with each renewal.
+ * Tells the coordinator the members and assignments of a group that the holder of a {@code
+ * GroupLease} manages. The holder sends it with each renewal of the lease.
  *
  * @param memberCount number of members, also if there was no room for {@code members} (G18)
  */

@@ -6,7 +6,11 @@ import java.util.Optional;
 import org.pcollections.HashTreePMap;
 import org.pcollections.PMap;
 
-/** Bytes of a coordinator's positions, for the shares of topics and principals (G18). Immutable. */
+/**
+ * Counts the memory that a coordinator's committed offsets take: in total, by topic, and by the
+ * principal that created the group. The counts keep one topic or principal from taking all the room
+ * (G18). Immutable.
+ */
 record PositionCounts(long all, PMap<TopicId, Long> byTopic, PMap<String, Long> byCreator) {
     static final PositionCounts NONE =
             new PositionCounts(0, HashTreePMap.empty(), HashTreePMap.empty());

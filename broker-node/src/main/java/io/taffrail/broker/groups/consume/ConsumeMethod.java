@@ -8,7 +8,10 @@ import io.taffrail.api.v1.ConsumeResponse;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.broker.transport.stream.StreamResponse;
 
-/** Definition of the method Consume, whose responses are sent like those of Fetch. */
+/**
+ * Defines the gRPC method GroupService.Consume, and starts a {@code ConsumeStream} for each call.
+ * Its responses use the marshaller of Fetch, so records are sent in the same way.
+ */
 public final class ConsumeMethod {
     private ConsumeMethod() {}
 

@@ -29,8 +29,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Consume call of a client. A {@link PartitionSource} names its partitions, and {@link
- * ConsumeRecordSender} reads them.
+ * Serves one Consume call, in which the broker joins a group or follows a topic for the client, and
+ * sends it the records. It handles the client's commits, seeks and pauses. A {@link
+ * PartitionSource} says which partitions to read, and {@link ConsumeRecordSender} reads them.
  */
 final class ConsumeStream
         implements StreamHandler<ConsumeRequest>, PartitionSource.Owner, ConsumeRecordSender.Gate {

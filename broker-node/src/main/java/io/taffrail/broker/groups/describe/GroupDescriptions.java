@@ -38,7 +38,10 @@ import java.util.Set;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Descriptions of groups, from the state of their coordinator. */
+/**
+ * Builds the responses of ListGroups and DescribeGroup from the state of one coordinator. They do
+ * not contain the lag yet, which is added afterwards.
+ */
 public final class GroupDescriptions {
     private static final int MAX_MISSING_TOPICS = 1_000;
 

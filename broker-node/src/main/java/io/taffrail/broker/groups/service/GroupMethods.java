@@ -44,7 +44,11 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.function.Function;
 
-/** Methods of GroupService, except Consume. They do not block. */
+/**
+ * Serves the methods of GroupService, except Consume: joining, committing offsets, and leasing,
+ * listing, describing, resetting and deleting groups. It passes the requests to the groups'
+ * coordinators, and adds the lag to descriptions. No method blocks.
+ */
 final class GroupMethods {
     private final GroupRouter router;
     private final GroupTopic topic;

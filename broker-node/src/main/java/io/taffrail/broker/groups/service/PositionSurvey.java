@@ -21,9 +21,9 @@ import java.util.function.Predicate;
 import java.util.stream.Stream;
 
 /**
- * One look at every position of a broker's groups, which keeps those that are furthest behind. It
- * estimates from the ends of the logs, so that its cost does not include the leaders. For one
- * thread.
+ * Scans the committed offsets of a broker's consumer groups once, for metrics, and keeps those that
+ * are furthest behind or have missed deleted records. It estimates lag from the logs' start and end
+ * offsets, so that it needs no request to a leader for each committed offset. For one thread.
  */
 final class PositionSurvey {
     private static final LogPosition NONE = new LogPosition(0, OptionalInt.empty());

@@ -4,7 +4,11 @@ package io.taffrail.broker.node.config;
 import io.taffrail.model.HostPort;
 import java.util.Optional;
 
-/** Choice of the address that a node advertises, so that all nodes can share one file. */
+/**
+ * Chooses the API address that a node advertises to clients and other nodes. A controller that
+ * listens on all addresses can take it from its entry in {@code controllers}, so that all nodes can
+ * share one configuration file.
+ */
 final class AdvertisedApi {
     private AdvertisedApi() {}
 

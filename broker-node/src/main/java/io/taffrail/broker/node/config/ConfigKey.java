@@ -4,7 +4,8 @@ package io.taffrail.broker.node.config;
 import java.util.Optional;
 
 /**
- * Key of the configuration.
+ * Defines one setting of a node's configuration, with its name, type, default and documentation,
+ * and checks a value for it.
  *
  * @param builtIn default value
  * @param documentation description of the value, for operators

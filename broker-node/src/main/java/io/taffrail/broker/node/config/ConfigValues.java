@@ -9,7 +9,11 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 
-/** Configured value of each key, and the source that it comes from. */
+/**
+ * Merges the command line, the environment and the configuration file into one value for each
+ * setting, and remembers where that value came from. It reports unknown names, invalid values, and
+ * a source that gives one setting two values.
+ */
 final class ConfigValues {
     /**
      * Character that Java puts in place of bytes that it could not decode in arguments and

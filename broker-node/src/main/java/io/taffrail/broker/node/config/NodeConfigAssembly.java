@@ -17,7 +17,11 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Builder of the configuration records. All values must be valid and free of conflicts. */
+/**
+ * Builds the {@code NodeConfig} from the configured values, and computes those that were left
+ * automatic, such as the roles and the memory limits. All values must be valid and free of
+ * conflicts.
+ */
 record NodeConfigAssembly(ConfigValues values, MemoryPlan memory) {
     NodeConfig assemble() {
         return new NodeConfig(

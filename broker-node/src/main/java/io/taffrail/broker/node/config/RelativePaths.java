@@ -9,9 +9,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Meaning of relative paths in the configuration. They start at the working directory. A file that
- * the node only reads may also be beside the configuration file that names it. With $HERE/ in
- * front, a path in that file is always beside it.
+ * Resolves the relative paths in a node's configuration, and words the messages about missing files
+ * and misleading paths. A relative path starts at the working directory. A file that the node only
+ * reads may also be beside the configuration file that names it. With $HERE/ in front, a path in
+ * that file is always beside it.
  */
 public final class RelativePaths {
     private static final Set<String> READ =

@@ -5,7 +5,8 @@ import java.nio.file.Path;
 import java.time.Duration;
 
 /**
- * Settings of the disk.
+ * Settings of a node's local disk: the data directory, its reserve of free space, the journal, and
+ * how often the logs are maintained. The object store has its settings in {@code TierConfig}.
  *
  * @param dataDirectory directory for all data of this node
  * @param reserveBytes free space on its disk below which appends are refused

@@ -6,7 +6,8 @@ import io.taffrail.tier.store.StoreSettings;
 import java.time.Duration;
 
 /**
- * Settings of tiered storage, and of the backups in the same store.
+ * Settings of tiered storage, which moves segments to an object store, and of the backups in the
+ * same object store.
  *
  * @param cacheBytes maximum heap for the parts of objects that readers share (S10)
  * @param sweepInterval time between two listings of a partition's objects (S6)

@@ -8,9 +8,13 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Reservations of former coordinators, which may have delivered their records (Q17). Each becomes a
- * held task when its record is read, or when its worker shows that it has the grant. It ends
- * without one when the worker shows that it has not.
+ * Finds out what happened to the records that a queue's former coordinator had reserved for workers
+ * (Q17). That coordinator could deliver a reserved record without another write, so the stored
+ * state does not show whether it did.
+ *
+ * <p>A reservation becomes a task that the worker holds when its record is read, or when the worker
+ * shows that it has received the grant. It ends without a task when the worker shows that it has
+ * not.
  */
 final class InheritedReservations {
     private final TaskTable table;

@@ -6,8 +6,9 @@ import io.taffrail.model.LogFailure;
 import java.util.List;
 
 /**
- * Heap of all queues on a broker (Q8). Each part has its own share, so that a full one stops no
- * other. A queue may grow until it has half of what the other queues leave.
+ * Counts and limits the heap of all work queues on a broker (Q8). Tasks, workers, records, the
+ * history of outcomes and the index of dead letters each have their own share of the limit, so that
+ * a full one stops no other. A queue may grow until it has half of what the other queues leave.
  */
 public final class QueueMemory {
     /** Key of the limit in the configuration. */

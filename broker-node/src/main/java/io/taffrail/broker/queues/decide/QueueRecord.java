@@ -9,7 +9,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Record of a queue in the coordinator's log. An empty value deletes its key. */
+/**
+ * A record in a coordinator's partition of {@code __groups} that stores a part of a work queue's
+ * state, such as its settings, its progress in a partition, or a page of open tasks. An empty value
+ * deletes its key.
+ */
 public sealed interface QueueRecord {
     String queue();
 

@@ -10,7 +10,10 @@ import java.util.OptionalLong;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
-/** Content of a coordinator's log: the last value of each key of a queue. */
+/**
+ * Holds the stored state of a coordinator's work queues, as it was read from {@code __groups}: the
+ * last value of each record key, grouped by queue and partition.
+ */
 public final class QueueTable {
     /**
      * Records with one queue's name. They may be left from a creation or deletion that broke off.

@@ -7,7 +7,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Records that store a queue's changes or its deletion, in an order that may break off anywhere.
+ * Turns the changes of one work queue, or its deletion, into records for {@code __groups}. It
+ * orders them so that the stored state stays valid if the write breaks off after any record.
  */
 final class QueueWrites {
     private final String name;

@@ -4,7 +4,8 @@ package io.taffrail.broker.queues.decide;
 import java.util.Optional;
 
 /**
- * Open task as a page stores it.
+ * An unfinished task of a work queue, in the form in which the coordinator stores it in {@code
+ * __groups}, as part of a page of tasks.
  *
  * @param keyHash hash of the record's key, or 0 if it waits for no other record
  * @param losses number of workers that disappeared while they held it, or failed it as they stopped

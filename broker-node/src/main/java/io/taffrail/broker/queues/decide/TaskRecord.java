@@ -6,7 +6,8 @@ import java.util.Optional;
 import java.util.OptionalInt;
 
 /**
- * Record of a topic, with the facts that decisions need.
+ * A record that a work queue has read from its topic, with the facts that the queue needs to decide
+ * when to deliver it.
  *
  * @param keyHash hash of its key, or 0 if it has none
  * @param dueMs time before which it must not be delivered, or 0 (Q9)

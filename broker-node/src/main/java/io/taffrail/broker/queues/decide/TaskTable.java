@@ -17,8 +17,9 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
- * Open tasks of a queue. Every change goes through this class, which keeps each task in the one
- * list for the thing that it waits for ({@link TaskLists}).
+ * Holds the unfinished (open) tasks of one work queue in memory, with the queue's settings and its
+ * state in each partition (a lane). Every change of a task goes through this class, which keeps the
+ * task in the one list for the thing that it waits for ({@link TaskLists}).
  */
 final class TaskTable {
     /** Memory that the records of tasks behind their keys leave for all other records. */

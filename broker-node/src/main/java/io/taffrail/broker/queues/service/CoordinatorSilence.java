@@ -4,8 +4,9 @@ package io.taffrail.broker.queues.service;
 import java.time.Duration;
 
 /**
- * Time for which a stream has had no answer from its coordinator, and so its worker no response.
- * Belongs to that stream.
+ * Measures how long a worker's stream has had no answer from the queue's coordinator, and so the
+ * worker no response. A worker that leaves after a long silence may be looking for another broker,
+ * so it must not count as dead (Q3). Belongs to that stream.
  */
 final class CoordinatorSilence {
     /**

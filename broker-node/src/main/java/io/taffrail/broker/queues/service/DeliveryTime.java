@@ -7,7 +7,8 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 
 /**
- * Time that a record's header asks for (Q9). Pure.
+ * Reads from a record's header {@code taffrail-deliver-at} the earliest time at which a work queue
+ * may deliver it (Q9). Pure.
  *
  * @param dueMs time before which the record is not delivered, or 0
  * @param defect reason why the record becomes a dead letter instead

@@ -41,7 +41,11 @@ import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Changes that operators make to the queues of a coordinator, on its thread. */
+/**
+ * Applies an operator's request to the work queues of a coordinator: to create, alter, reset,
+ * pause, rate-limit or delete a queue, or to redrive its dead letters. Runs on the coordinator's
+ * thread.
+ */
 final class QueueChanges {
     private static final Logger LOG = LoggerFactory.getLogger(QueueChanges.class);
     private static final Duration METADATA_AT_MOST = Duration.ofSeconds(3);

@@ -16,7 +16,11 @@ import java.util.function.BinaryOperator;
 import java.util.function.Function;
 import java.util.stream.DoubleStream;
 
-/** Descriptions of queues, from their figures and from the answers of their partitions' leaders. */
+/**
+ * Builds the description of a work queue, such as its backlog, the age of its oldest record and
+ * what holds it up. It combines the coordinator's statistics with the offsets and times that the
+ * partitions' leaders have reported.
+ */
 record QueueDescriptions(
         MetadataImage image, TopicDefaults defaults, SurveyAnswers answers, long nowMs) {
     DescribeQueueResponse of(String name, QueueStatistics figures) {

@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.SortedMap;
 
-/** Answers to DescribeQueue and ListQueues, from the surveys of coordinators. */
+/**
+ * Builds the responses of DescribeQueue and ListQueues from the descriptions that the coordinators
+ * have collected, and merges the lists of all coordinators into one page.
+ */
 final class QueueListings {
     private QueueListings() {}
 

@@ -13,8 +13,9 @@ import java.util.Map;
 import java.util.Optional;
 
 /**
- * Reader of the queues in one log. It parses only the last value of each key, because pages are
- * rewritten often.
+ * Rebuilds the state of the work queues from a coordinator's partition of {@code __groups}, and
+ * then starts their {@code QueueCoordinator}. It parses only the last value of each record key,
+ * because pages of tasks are rewritten often.
  */
 final class QueueLoader implements QueueCoordinator.Loader {
     private final QueueEnvironment environment;

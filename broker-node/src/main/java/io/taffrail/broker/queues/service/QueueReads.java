@@ -16,7 +16,11 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** Reads in progress for the queues of one coordinator. Belongs to the coordinators' thread. */
+/**
+ * Starts and tracks the reads that fetch records from topics for the work queues of one
+ * coordinator. It chooses the size of each read, and ends reads at former leaders, because those
+ * may hang. Belongs to the coordinators' thread.
+ */
 final class QueueReads {
     /** Size of a read that may wait, because the leader reserves that much meanwhile. */
     private static final int SMALL_BYTES = 32 << 10;

@@ -14,8 +14,8 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Last surveys of the queues that this broker coordinates, for metrics and health. They are a few
- * seconds old. Thread-safe.
+ * Keeps the latest description of each work queue that this broker coordinates, and counts
+ * deliveries, for metrics and health notices. The descriptions are a few seconds old. Thread-safe.
  */
 public final class QueueReports {
     private static final int MAX_NOTICES = 10;

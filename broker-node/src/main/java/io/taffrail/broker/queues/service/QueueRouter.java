@@ -22,8 +22,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.stream.IntStream;
 
 /**
- * Sender of requests to the coordinator of a queue. Futures fail with a {@link
- * StatusRuntimeException}. Thread-safe.
+ * Sends requests to the coordinator of a work queue, or to all coordinators. It can repeat a
+ * request after a transient error, so that a failover is only a pause (Q4). Futures fail with a
+ * {@code StatusRuntimeException}. Thread-safe.
  */
 final class QueueRouter {
     /** Pause before a request is repeated. */

@@ -10,7 +10,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Settings of topics that matter to queues. */
+/**
+ * Looks up what a work queue needs to know about a topic: its partitions, its retention, and
+ * whether compaction could delete unfinished records.
+ */
 final class QueueTopics {
     private QueueTopics() {}
 

@@ -11,7 +11,9 @@ import java.util.Optional;
 import java.util.stream.Stream;
 
 /**
- * Answers of leaders to a survey. A figure is empty if its leader did not answer.
+ * Holds the offsets and times that partition leaders have reported for the description of work
+ * queues, and computes from them the number of unread records and the age of the oldest. A figure
+ * is empty if its leader did not answer.
  *
  * @param committed answers about the records that a queue can read
  * @param all answers that include open transactions, and the records behind them

@@ -13,8 +13,9 @@ import java.util.Base64;
 import java.util.zip.CRC32C;
 
 /**
- * Text form of task ids and of {@code resume}. Each ends with a checksum that also covers the name
- * of its queue, because another queue would answer "finished" for a task that it does not know.
+ * Encodes and decodes the opaque texts that a worker gets: task ids, and the {@code resume} token
+ * with which it continues on another stream. Each ends with a checksum that also covers the name of
+ * its queue, because another queue would answer "finished" for a task that it does not know.
  */
 final class TaskIds {
     private static final int TASK_BYTES = 40;

@@ -12,8 +12,9 @@ import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Finder of topics, and of positions in all their partitions. Futures fail with a {@link
- * StatusRuntimeException}. Thread-safe.
+ * Finds a topic in current metadata, and looks up a position, such as the earliest or the latest,
+ * in each of its partitions. Requests that set where a work queue reads need these. Futures fail
+ * with a {@code StatusRuntimeException}. Thread-safe.
  */
 record TopicPositions(ClusterView cluster, StartOffsetFinder offsets) {
     private static final Duration CATCH_UP = Duration.ofSeconds(2);

@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Answers of the polls that wait at one coordinator: one for each stream. Belongs to the
- * coordinators' thread.
+ * Holds the futures of the workers' polls that wait for tasks at one coordinator. Each stream has
+ * at most one, so a new poll fails the one before it. Belongs to the coordinators' thread.
  */
 final class WaitingPolls {
     private static final LogFailure REPLACED =

@@ -35,8 +35,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Work call of a client. Polls the queue's coordinator for it, one poll at a time, which renews its
- * lease (Q3, Q4).
+ * Serves one Work call, which streams a queue's tasks to a worker. It polls the queue's coordinator
+ * for the worker, one poll at a time, and each poll renews the worker's lease (Q3, Q4).
  */
 final class WorkStream implements StreamHandler<WorkRequest> {
     private static final Logger LOG = LoggerFactory.getLogger(WorkStream.class);

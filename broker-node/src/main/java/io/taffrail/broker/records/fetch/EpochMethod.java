@@ -12,7 +12,10 @@ import io.taffrail.broker.transport.connection.MethodDefinitions;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** EpochService, through which leaders learn whether they have been replaced (P30). */
+/**
+ * Serves EpochService, which tells another broker the leader epochs of this broker's replicas. A
+ * leader learns from the answer whether it has been replaced (P30).
+ */
 public final class EpochMethod {
     private static final int NO_REPLICA = -1;
 

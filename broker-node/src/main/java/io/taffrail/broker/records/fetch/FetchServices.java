@@ -7,7 +7,8 @@ import io.taffrail.broker.transport.stream.ZeroCopy;
 import java.util.Optional;
 
 /**
- * Objects that all calls of this package share.
+ * Bundles what all Fetch and Read calls on a broker share, such as their limits, the memory budget
+ * for responses, and the search for nearby replicas.
  *
  * @param injecting allocator whose direct buffers are sent without a copy; empty if this does not
  *     work here

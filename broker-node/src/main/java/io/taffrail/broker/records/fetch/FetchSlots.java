@@ -20,8 +20,9 @@ import java.util.Optional;
 import java.util.function.BooleanSupplier;
 
 /**
- * Partitions that one stream reads, each in a slot. A slot reads the log of this broker, or has
- * another broker read it. Belongs to the stream's thread.
+ * Manages the partitions that one stream reads. Each has a slot: a numbered read within the stream,
+ * with its own offset and credit. A slot reads the log of this broker, or has another broker read
+ * it. Belongs to the stream's thread.
  */
 public final class FetchSlots implements FetchSlot.Owner {
     private static final int TICKS_PER_INTERVAL = 4;

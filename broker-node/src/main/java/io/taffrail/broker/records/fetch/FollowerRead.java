@@ -15,9 +15,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Attempt to answer a Read from this broker's follower. It has its own turns and memory, so that
- * the call can continue at the leader while the disk hangs (P29). {@link #begin} and {@link #close}
- * are for any thread.
+ * Tries to answer a Read call from this broker's follower replica, and gives up if that fails or is
+ * too slow. It has its own sequence of tasks (turns) and its own memory, so that the call can
+ * continue at the leader while the disk hangs (P29). {@link #begin} and {@link #close} are for any
+ * thread.
  */
 final class FollowerRead implements LocalRead.Call {
     /** Call that waits for the attempt. Its methods run outside of its turns. */

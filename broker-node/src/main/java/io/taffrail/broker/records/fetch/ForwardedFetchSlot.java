@@ -16,8 +16,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * Slot at another broker. Passes credit to that broker, and its responses to the client, one at a
- * time. On the stream's thread.
+ * Reads one partition of a client's Fetch stream (a slot) through another broker. It passes the
+ * client's credit to that broker, and that broker's responses to the client, one at a time. Runs on
+ * the stream's thread.
  */
 final class ForwardedFetchSlot implements SlotSource, SlotSender.Slot, FetchLink.SlotListener {
     /**

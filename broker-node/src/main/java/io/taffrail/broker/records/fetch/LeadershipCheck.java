@@ -22,7 +22,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Confirmation that this broker still leads the partitions of one request (P30). Any thread may add
+ * Confirms that this broker still leads the partitions of one request, because a leader that was
+ * replaced without knowing it would answer with outdated offsets (P30). It asks the other replicas
+ * for their leader epochs, and the controller if their answers do not suffice. Any thread may add
  * partitions until {@link #send}, which is called once.
  */
 final class LeadershipCheck {

@@ -6,7 +6,11 @@ import io.taffrail.logstore.transaction.AbortedRanges;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 
-/** Encoding that leaves a slice above a limit unread. Thread-safe. */
+/**
+ * Wraps the encoding of log entries for a response with a size limit. Entries above the limit stay
+ * unread, and the caller gets their size, so that it can read again with a higher limit.
+ * Thread-safe.
+ */
 record LimitedEncoding(ReadableLog.Encoding encoding, int limitBytes)
         implements ReadableLog.Encoding {
     @Override

@@ -22,8 +22,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 
 /**
- * Slot that reads a replica on this broker. All methods but {@link #wake} belong to the stream's
- * thread.
+ * Reads one partition of a client's stream (a slot) from a replica on this broker. It finds the
+ * start offset, and then sends records as far as the client's credit allows. All methods but {@link
+ * #wake} belong to the stream's thread.
  */
 final class LocalFetchSlot implements FetchSlot, SlotSource, SlotSender.Slot {
     private final int number;

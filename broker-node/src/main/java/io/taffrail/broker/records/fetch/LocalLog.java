@@ -40,7 +40,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Log of a replica on this broker, as its readers see it. Below the local start it asks the tier
+ * Shows a reader the log of a replica on this broker, with only the records that the reader's
+ * isolation level allows. Offsets below the start of the local log are read from tiered storage
  * (S9). Thread-safe.
  */
 final class LocalLog implements ReadableLog {

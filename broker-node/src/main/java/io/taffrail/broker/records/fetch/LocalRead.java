@@ -15,8 +15,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Collection of the records for a Read from a log on this broker. If there is no record yet, waits
- * for the first one. Runs in the turns of its call.
+ * Collects the records for one Read call from a log on this broker. If there is no record yet, it
+ * waits for the first one, up to the call's time limit. It runs in the tasks (turns) of its call,
+ * one at a time.
  */
 final class LocalRead {
     /**

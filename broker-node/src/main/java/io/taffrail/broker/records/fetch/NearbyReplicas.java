@@ -15,7 +15,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Search for a replica that is nearer to this broker than the leader (P29). Thread-safe. */
+/**
+ * Finds a follower that is nearer than the leader and can serve a reader: the one on this broker,
+ * or one in its rack (P29). It remembers which followers hang or did not answer, and avoids them
+ * for a while. Thread-safe.
+ */
 final class NearbyReplicas {
     /** Time that a reader waits for the disk of this broker's follower. */
     static final long DISK_PATIENCE_NANOS = Duration.ofMillis(1_500).toNanos();

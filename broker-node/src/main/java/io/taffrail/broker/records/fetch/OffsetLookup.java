@@ -18,7 +18,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 
 /**
- * Checked query of ListOffsets.
+ * Checks one query of a ListOffsets request, and answers it from a log, for example with the
+ * earliest or latest offset, the offset for a timestamp, or the end of a leader epoch.
  *
  * @param asked query as the client sent it
  */

@@ -40,8 +40,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Read of a client, or of this broker. Reads the replica that {@link ReplicaChooser} names, and
- * answers once. Its tasks run on the readers, one at a time.
+ * Serves one Read call, which returns a single response with records of one partition, for a client
+ * or for this broker itself. It reads the replica that {@link ReplicaChooser} names. Its tasks run
+ * on the reader threads, one at a time.
  *
  * <p>It is not a Fetch slot with one response, because a slot with its stream takes up to twice the
  * CPU time for a few records, and queues would pay that for each refill.

@@ -27,9 +27,10 @@ import java.time.Duration;
 import java.util.Optional;
 
 /**
- * Slot for a partition that another broker leads. Reads the nearest replica that serves, and moves
- * between replicas without the client noticing (P29). The start and all errors come from the leader
- * (P28). Ends with the leadership (P14). On the stream's thread.
+ * Serves one partition of a client's stream (a slot) that another broker leads. It reads the
+ * nearest replica that serves readers, and moves between replicas without the client noticing
+ * (P29). The start offset and all errors come from the leader (P28), and the slot ends with the
+ * leadership (P14). Runs on the stream's thread.
  */
 final class RoutedFetchSlot implements FetchSlot {
     private static final Backoff BACKOFF =

@@ -10,7 +10,8 @@ import java.nio.ByteBuffer;
 import java.util.Optional;
 
 /**
- * Stored entry with its decompressed records.
+ * A record batch from the log whose checksums are verified and whose records are decompressed, so
+ * that the broker can read them one by one.
  *
  * @param entries buffer that contains the entry
  * @param at position of its first byte

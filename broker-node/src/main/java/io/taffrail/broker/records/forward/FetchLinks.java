@@ -11,7 +11,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Links of one client's Fetch stream, one for each other broker. Not thread-safe: used only on its
+ * Keeps the Fetch calls through which one client's stream reads from other brokers: one {@code
+ * FetchLink} for each broker, started when it is needed. Not thread-safe: used only on its
  * executor.
  */
 public final class FetchLinks {

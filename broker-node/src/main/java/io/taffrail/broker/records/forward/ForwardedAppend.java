@@ -9,7 +9,10 @@ import io.taffrail.broker.replication.api.PartitionLookup.Elsewhere;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Forwarded append: a Produce call with a single request. */
+/**
+ * Forwards one append to the partition's leader, as a Produce call with a single request, and
+ * completes a future with the leader's acknowledgement or error.
+ */
 final class ForwardedAppend extends ClientCall.Listener<ProduceResponse> {
     private final ClientCall<ProduceRequest, ProduceResponse> call;
     private final Elsewhere leader;

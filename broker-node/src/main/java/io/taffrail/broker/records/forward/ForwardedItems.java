@@ -12,9 +12,10 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Items that go to other brokers through {@link RequestForwarder}. An item gets its result as soon
- * as its own call ends, so a slow leader delays no others. Any thread may add items until {@link
- * #send}, which is called once.
+ * Collects the items of a request that other brokers must answer, sends them to their partitions'
+ * leaders through {@link RequestForwarder}, and hands each item its result. An item gets its result
+ * as soon as its own call ends, so a slow leader delays no others. Any thread may add items until
+ * {@link #send}, which is called once.
  *
  * @param <I> item of a request
  * @param <R> result at the same index of the response

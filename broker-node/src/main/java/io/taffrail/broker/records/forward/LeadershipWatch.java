@@ -23,10 +23,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Watch for the end of leaderships to which this broker forwards requests. A leader that is alive
- * reports the end itself, after its last responses, and gets some time for that. A leader that
- * crashed or hangs reports nothing, and its connection may stay open for long, so the metadata
- * decides. Thread-safe.
+ * Tells a listener when the leader to which this broker forwards its requests has lost the
+ * partition. A leader that is alive reports the end itself, after its last responses, and gets some
+ * time for that. A leader that crashed or hangs reports nothing, and its connection may stay open
+ * for long, so the metadata decides. Thread-safe.
  */
 final class LeadershipWatch {
     /** Time that a leader which is alive gets to report the end itself. */

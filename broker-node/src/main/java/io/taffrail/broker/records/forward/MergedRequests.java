@@ -11,9 +11,10 @@ import java.util.concurrent.Executor;
 import java.util.function.Consumer;
 
 /**
- * Requests of one link that wait until the stream's thread has done its present work, so that they
- * leave as {@link MessageParts} of one message. They do not wait if the leader takes no parts. Used
- * only on the given executor.
+ * Merges the requests that one stream forwards to another broker into fewer gRPC messages. They
+ * wait until the stream's thread has done its present work, and then leave as {@link MessageParts}
+ * of one message. They do not wait if the other broker accepts no parts. Used only on the given
+ * executor.
  */
 final class MergedRequests {
     private final MessagePartsCollector<ByteString> collector;

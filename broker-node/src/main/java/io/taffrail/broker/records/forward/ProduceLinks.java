@@ -10,7 +10,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Links of one client's Produce stream, one for each leader. Not thread-safe: used only on its
+ * Keeps the Produce calls through which one client's stream forwards its writes: one {@code
+ * ProduceLink} for each leader, started when it is needed. Not thread-safe: used only on its
  * executor.
  */
 public final class ProduceLinks {

@@ -8,7 +8,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Append call of a client. Answers when the last partition has acknowledged or failed. */
+/**
+ * Runs one Append call, a single request that writes records to the partitions of a topic. When the
+ * last partition has acknowledged or failed, it answers with the offsets or errors, and with an
+ * idempotent producer's next {@code AppendCursor}.
+ */
 final class AppendCall {
     private final ClusterView cluster;
     private final TopicAppender appends;

@@ -18,7 +18,10 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
-/** Handler of Append. Checks the request, and chooses the partitions of its records. */
+/**
+ * Receives the calls of LogService.Append, which writes records to a topic with a single request.
+ * It checks the request, chooses the partitions of its records, and starts an {@code AppendCall}.
+ */
 final class AppendHandler {
     private final ProduceServices services;
     private final OpenWriteCalls writes;

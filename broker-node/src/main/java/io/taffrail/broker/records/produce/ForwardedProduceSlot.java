@@ -13,9 +13,10 @@ import java.util.Deque;
 import java.util.Optional;
 
 /**
- * Slot for a partition that another broker leads. Passes requests to that leader unchanged, and the
- * leader's answers to the client. Ends with the leadership. Requests without an answer get none,
- * because only the client knows which of them it may send again (P14).
+ * Serves one partition of a client's Produce stream (a slot) that another broker leads. It passes
+ * requests to that leader unchanged, and the leader's answers to the client. It ends with the
+ * leadership. Requests without an answer then get none, because only the client knows which of them
+ * it may send again (P14).
  */
 final class ForwardedProduceSlot implements ProduceSlot, ProduceLink.SlotListener {
     private final int number;

@@ -17,7 +17,8 @@ import java.util.function.IntUnaryOperator;
 import java.util.stream.IntStream;
 
 /**
- * Records of a request that go to one partition, before the broker builds batches of them.
+ * Builds the record batches for one partition from records that a client has sent without a batch.
+ * If another broker leads the partition, it builds the request that forwards them.
  *
  * @param request all records of the request
  * @param indexes returns the index in {@code request} of the n-th record for this partition

@@ -13,8 +13,10 @@ import io.taffrail.broker.security.CallRights;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Methods of LogService that write. Their handlers run on the transport's threads and never block,
- * so the server should have no executor of its own.
+ * Defines the methods of LogService that write: Produce, Append and InitProducer. It also gives
+ * transactions and the broker's own appends their way to write, and finishes all writes when the
+ * broker stops. The handlers run on the transport's threads and never block, so the server should
+ * have no executor of its own.
  */
 public final class ProduceMethods {
     private final ProduceServices services;

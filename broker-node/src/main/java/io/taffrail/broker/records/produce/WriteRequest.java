@@ -19,7 +19,8 @@ import java.util.OptionalLong;
 import java.util.function.IntUnaryOperator;
 
 /**
- * Request of a Produce stream.
+ * Wraps one request of a Produce stream. It checks the request against the rules of the API, and
+ * returns its record batches for the log, or its bytes for forwarding to the leader.
  *
  * @param receivedNanos time of arrival
  * @param heapBytes approximate memory of the request. With tiny fields, it is far more than its

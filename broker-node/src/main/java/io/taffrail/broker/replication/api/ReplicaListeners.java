@@ -5,7 +5,10 @@ import io.taffrail.broker.ListenerRegistration;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
-/** Listeners for changes, called in the order in which they subscribed. Thread-safe. */
+/**
+ * Keeps the listeners that wait for changes of a replica, such as readers that wait for new
+ * records, and calls them in the order in which they subscribed. Thread-safe.
+ */
 public final class ReplicaListeners {
     /**
      * Subscribed action. Compared by identity, because the same runnable may be subscribed twice.

@@ -11,9 +11,10 @@ import java.util.OptionalInt;
 import java.util.function.IntFunction;
 
 /**
- * Subscription of one follower to a leadership, from an accepted open request on. It ends with the
- * leader epoch, with the follower's registration, or when the follower opens again (P12). Later
- * acknowledgements are ignored. Thread-safe.
+ * The leader's side of the replication to one follower: the stream reads entries through it, and
+ * passes it the follower's acknowledgements. It begins when the leader accepts the follower's open
+ * request. It ends with the leader epoch, with the follower's registration, or when the follower
+ * opens again (P12), and later acknowledgements are ignored. Thread-safe.
  */
 public interface ReplicaSubscription {
     /** Returns why the subscription is over, or empty while it lasts. */

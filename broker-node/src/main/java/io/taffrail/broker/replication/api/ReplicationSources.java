@@ -5,7 +5,10 @@ import io.taffrail.model.LogFailure;
 import io.taffrail.model.TopicId;
 import java.util.concurrent.CompletableFuture;
 
-/** Lookup of the leaderships that followers ask for. */
+/**
+ * Finds the leader on this broker from which a follower wants to replicate, by partition and leader
+ * epoch.
+ */
 public interface ReplicationSources {
     /** Result of a lookup. */
     sealed interface Lookup {

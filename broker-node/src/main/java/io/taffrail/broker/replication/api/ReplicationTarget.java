@@ -11,10 +11,10 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Replica of this broker that follows a leader, in one leader epoch, as the stream from that leader
- * sees it. Each message of the leader is passed with the number of its subscription, and messages
- * of older subscriptions are ignored (P12). Called by one thread at a time. Methods that say so may
- * block on the disk.
+ * Gives the replication stream access to one follower replica on this broker, for one leader epoch:
+ * to append the leader's entries, truncate, and learn what to acknowledge. Each message of the
+ * leader is passed with the number of its subscription, and messages of older subscriptions are
+ * ignored (P12). Called by one thread at a time. Methods that say so may block on the disk.
  */
 public interface ReplicationTarget {
     TopicPartition partition();

@@ -4,8 +4,9 @@ package io.taffrail.broker.replication.api;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Fence around the changes that one role makes to a log. Closing it does not wait, because a change
- * may hang. The next role must wait for {@link #whenQuiet} instead (P1). Thread-safe.
+ * Stops a replica from changing its log in a role (leader or follower) that has ended, and tracks
+ * the changes that are still in progress. Closing the fence does not wait, because a change may
+ * hang. The next role must wait for {@link #whenQuiet} instead (P1). Thread-safe.
  */
 public final class RoleFence {
     private final CompletableFuture<Void> quiet = new CompletableFuture<>();

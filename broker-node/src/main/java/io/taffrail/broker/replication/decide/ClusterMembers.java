@@ -4,7 +4,10 @@ package io.taffrail.broker.replication.decide;
 import io.taffrail.model.cluster.ReplicaEntry;
 import java.util.OptionalLong;
 
-/** Other brokers, as the leader's metadata describes them. */
+/**
+ * Tells a partition's leader what its metadata says about other brokers: their broker epochs,
+ * whether they are alive, and whether they may join an ISR or be elected.
+ */
 public interface ClusterMembers {
     /** Returns the broker epoch of a broker, alive or not, or empty if the broker is unknown. */
     OptionalLong brokerEpoch(int brokerId);

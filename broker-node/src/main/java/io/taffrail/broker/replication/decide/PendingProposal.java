@@ -5,8 +5,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Proposal that the metadata has not answered yet (P9). Until then the replicas that it would add
- * count as members (I7).
+ * Tracks a leader's request to change the ISR until the metadata shows its outcome (P9), and
+ * decides when to send it again. Until then the replicas that it would add count as ISR members
+ * (I7), because the controller may already have accepted it.
  */
 final class PendingProposal {
     private static final long RETRY_NANOS = 100_000_000;

@@ -3,7 +3,10 @@ package io.taffrail.broker.replication.decide;
 
 import java.util.List;
 
-/** Answer of the controller to a proposal (P9). */
+/**
+ * Says what became of a leader's request to change the ISR: the controller accepted it, refused it,
+ * or the result is unknown (P9).
+ */
 public sealed interface ProposalAnswer {
     /** The proposal was accepted. The new ISR arrives through the metadata feed. */
     record Made(long partitionEpoch) implements ProposalAnswer {}

@@ -9,7 +9,10 @@ import java.util.List;
 import java.util.Optional;
 import java.util.function.IntPredicate;
 
-/** Choice of the followers that may serve readers, as far as the metadata decides it (P27, P29). */
+/**
+ * Decides from the metadata which followers consumers may fetch from, and picks one in a given rack
+ * (P27, P29).
+ */
 public final class ServingFollowers {
     private ServingFollowers() {}
 

@@ -13,9 +13,10 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Times in which this broker ran, but nobody could read one of its partitions. When such an outage
- * ends, the {@link RetentionClock} leaves it out like a downtime (P16). The clock does not stand
- * still meanwhile, because one dead partition must not stop retention in all others. Thread-safe.
+ * Measures how long each partition of this running broker was unreadable, so that this time does
+ * not count towards retention. When such an outage ends, the {@link RetentionClock} leaves it out
+ * like a downtime (P16). The clock does not stand still meanwhile, because one dead partition must
+ * not stop retention in all others. Thread-safe.
  */
 public final class ClusterOutageTracker {
     private static final Duration TOLERANCE = Duration.ofMillis(RetentionClock.TOLERANCE_MS);

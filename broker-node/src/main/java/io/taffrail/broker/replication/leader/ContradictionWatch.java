@@ -11,10 +11,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watch of one leadership for followers that hold committed records which this leader lacks (I6).
- * Then this log is an old copy, for example because a disk was set back to a snapshot. The leader
- * yields if it committed nothing where the logs differ. Otherwise it leaves the choice to the
- * operator. Called by one thread.
+ * Reacts when followers hold committed records that this leader lacks (I6). The leader's log is
+ * then an old copy, for example because a disk was set back to a snapshot. If the leader committed
+ * nothing where the logs differ, it asks the controller to elect a follower; otherwise it logs an
+ * error and leaves the choice to the operator. Called by one thread.
  */
 final class ContradictionWatch {
     private static final Logger LOG = LoggerFactory.getLogger(ContradictionWatch.class);

@@ -16,7 +16,11 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.function.IntFunction;
 
-/** Subscription of one follower to a leadership. */
+/**
+ * Serves one follower whose subscription the leader has accepted: reads the leader's log for it,
+ * and passes its acknowledgements to the leader. It ends with the leader epoch, or when the
+ * follower subscribes or registers again.
+ */
 final class FollowerSubscription implements ReplicaSubscription {
     private final LeaderFollowers leader;
     private final PartitionLog log;

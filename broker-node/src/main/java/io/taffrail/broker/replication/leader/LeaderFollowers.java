@@ -23,8 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Followers of one leadership. Accepts their subscriptions, provides the leader's marks, and
- * handles their acknowledgements. Thread-safe; listeners are called without any lock held.
+ * Serves the followers of one partition in one leader epoch. It accepts a follower's subscription
+ * if their logs agree, provides the offsets that followers must learn (such as the high watermark
+ * and the log start offset), and handles their acknowledgements. Thread-safe; listeners are called
+ * without any lock held.
  */
 final class LeaderFollowers implements ReplicationSource {
     private static final Logger LOG = LoggerFactory.getLogger(LeaderFollowers.class);

@@ -23,9 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes of the log start of a partition that this broker leads. Only the leader moves it, and
- * answers once every replica that may be elected has the new log start (P16). Thread-safe; requests
- * are completed without any lock held.
+ * Serves DeleteRecords for a partition that this broker leads, and notifies readers and followers
+ * when the log start offset moves. Only the leader moves it, and answers once every replica that
+ * may be elected has the new offset (P16). Otherwise a new leader could bring the deleted records
+ * back. Thread-safe; requests are completed without any lock held.
  */
 final class LogStartMoves {
     private static final Logger LOG = LoggerFactory.getLogger(LogStartMoves.class);

@@ -25,8 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Appends under one leadership, and the requests that wait for their acknowledgement: until the
- * records are durable here (acks=leader) or committed (acks=all).
+ * Appends producers' batches and transaction markers to a leader's log, in one leader epoch. It
+ * delays each answer until the records are durable here (acks=leader) or committed (acks=all), and
+ * refuses appends if there are too few in-sync replicas for them.
  *
  * <p>Thread-safe. Requests are completed without any lock held.
  */

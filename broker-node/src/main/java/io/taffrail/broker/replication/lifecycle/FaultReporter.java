@@ -27,9 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sender of reports about faulty replicas of this broker. It repeats a report until the active
- * controller has received it (P17, P19), or until a newer report of the same replica replaces it.
- * The broker counts as recovered only when no report is outstanding. Thread-safe.
+ * Reports this broker's faulty replicas to the controller, and remembers whether the data directory
+ * is slow, hung or failed. It repeats a report until the active controller has received it (P17,
+ * P19), or until a newer report of the same replica replaces it. The broker counts as recovered
+ * only when no report is outstanding. Thread-safe.
  */
 public final class FaultReporter implements ReplicaFaults {
     private static final Logger LOG = LoggerFactory.getLogger(FaultReporter.class);

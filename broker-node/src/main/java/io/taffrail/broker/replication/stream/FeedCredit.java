@@ -5,7 +5,11 @@ import io.taffrail.broker.transport.stream.SlotSender;
 import java.util.LinkedHashSet;
 import java.util.Set;
 
-/** Bytes that a follower accepts now, shared by the slots of its feed. On the feed's thread. */
+/**
+ * Counts the bytes that a leader may still send on one replication stream, as granted by the
+ * follower. It divides this credit among the stream's partitions, so that none takes all of it.
+ * Used only on the thread of its {@code ReplicaFeed}.
+ */
 final class FeedCredit {
     /** Longer runs cost no less for each byte. */
     private static final int MAX_RUN_BYTES = 1 << 20;

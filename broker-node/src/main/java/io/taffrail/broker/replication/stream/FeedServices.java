@@ -5,7 +5,8 @@ import io.taffrail.broker.transport.stream.ResponseMemoryBudget;
 import io.taffrail.broker.transport.stream.ZeroCopy;
 
 /**
- * Objects that all feeds share.
+ * Bundles the objects that all replication streams from this broker to its followers ({@code
+ * ReplicaFeed}) use together.
  *
  * @param held counts the bytes that are not sent yet
  */

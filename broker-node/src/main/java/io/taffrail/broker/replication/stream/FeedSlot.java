@@ -33,8 +33,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Subscription of a follower: sends the entries and marks of a partition that the follower lacks.
- * All methods but {@link #wake} belong to the feed's thread.
+ * Serves one partition on a leader's replication stream to a follower. It opens the follower's
+ * subscription, sends the entries that the follower lacks and the leader's offsets ("marks", such
+ * as the high watermark), and passes acknowledgements to the leader. All methods but {@link #wake}
+ * belong to the thread of its {@code ReplicaFeed}.
  */
 final class FeedSlot implements SlotSender.Slot {
     private static final Logger LOG = LoggerFactory.getLogger(FeedSlot.class);

@@ -20,8 +20,10 @@ import java.util.Optional;
 import java.util.Queue;
 
 /**
- * One Replicate call at the follower. Collects the messages of all slots, and sends them together
- * after the responses that have arrived are handled. Belongs to the fetcher's thread.
+ * Runs the follower's end of one Replicate call. It passes the leader's messages to each
+ * partition's {@code FetcherSlot}, grants credit, and cancels the call if the leader falls silent.
+ * It collects the requests of all partitions, and sends them together after the responses that have
+ * arrived are handled. Belongs to the fetcher's thread.
  */
 final class FetcherCall extends ClientCall.Listener<ReplicaPush> {
     /** Number of responses that gRPC may deliver before earlier ones are handled. */

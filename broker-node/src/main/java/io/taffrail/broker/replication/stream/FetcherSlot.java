@@ -27,10 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One replica on the stream from its leader. Opens subscriptions, passes entries and marks of the
- * current one to the replica, and sends its acknowledgements. Steps that may block run on other
- * threads, and messages for the slot wait meanwhile. All methods except {@link #wake} belong to the
- * fetcher's thread.
+ * Replicates one partition on a follower's stream from its leader. It opens subscriptions, passes
+ * the current one's entries and leader offsets ("marks") to the replica, and sends the replica's
+ * acknowledgements. Steps that may block run on other threads, and messages for this partition wait
+ * meanwhile. All methods except {@link #wake} belong to the fetcher's thread.
  */
 final class FetcherSlot {
     private static final Logger LOG = LoggerFactory.getLogger(FetcherSlot.class);

@@ -31,8 +31,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One call of Replicate at the leader. Passes the follower's requests to its {@link FeedSlot}s.
- * Ends when the follower has registered again (P12).
+ * Serves one follower's replication stream (a call of Replicate) at the leader. It passes the
+ * follower's requests to a {@link FeedSlot} for each partition. It ends when the follower has
+ * registered again (P12), because the follower's disk may have lost what the old registration
+ * acknowledges.
  */
 final class ReplicaFeed implements StreamHandler<ReplicateRequest> {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaFeed.class);

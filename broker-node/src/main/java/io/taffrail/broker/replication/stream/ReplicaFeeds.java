@@ -16,8 +16,9 @@ import io.taffrail.broker.transport.stream.ZeroCopy;
 import java.util.Optional;
 
 /**
- * ReplicaService, which followers call. May run on event loops, because only the {@linkplain
- * FeedEnvironment#readers() readers} block.
+ * Implements the leader's side of replication: the gRPC service ReplicaService, which starts a
+ * {@code ReplicaFeed} for each stream that a follower opens. May run on event loops, because only
+ * the {@linkplain FeedEnvironment#readers() readers} block.
  */
 public final class ReplicaFeeds {
     private final FeedServices services;

@@ -20,9 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follower's side of the streams from one leader in one class of traffic. Keeps one call open while
- * there are replicas to follow. Reconnects after a pause when the call breaks or falls silent
- * (P12). Methods run on its {@link StreamThread}, unless a comment says otherwise.
+ * Fetches from one leader for this broker's follower replicas, either for the in-sync ones or for
+ * those that catch up. It keeps one call open while there are replicas to follow, and reconnects
+ * after a pause when the call breaks or falls silent (P12). Methods run on its {@link
+ * StreamThread}, unless a comment says otherwise.
  */
 final class ReplicaFetcher {
     private static final Logger LOG = LoggerFactory.getLogger(ReplicaFetcher.class);

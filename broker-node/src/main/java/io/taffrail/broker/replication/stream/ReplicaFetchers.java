@@ -12,8 +12,9 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * All replicas that this broker follows. Each is on the stream from its leader for its class of
- * traffic. Thread-safe, and never blocks.
+ * Assigns each follower replica of this broker to a {@code ReplicaFetcher}, and finds the leaders
+ * that have been silent for too long. Each leader has one fetcher for in-sync replicas and one for
+ * those that catch up. Thread-safe, and never blocks.
  */
 public final class ReplicaFetchers implements ReplicaStreams, AutoCloseable {
     private record Key(int leaderId, ReplicationTrafficClass traffic) {}

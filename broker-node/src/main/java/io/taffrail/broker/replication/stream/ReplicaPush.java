@@ -8,8 +8,8 @@ import java.nio.ByteBuffer;
 import java.util.List;
 
 /**
- * Message from a leader: a response without {@code batches}, and the entries that followed it,
- * unchanged.
+ * Holds one replication message that a follower has received from a leader: the response without
+ * {@code batches}, and the log entries that followed it, unchanged.
  *
  * @param loan of the entries
  * @param parts messages of which this one consists; then it has nothing else

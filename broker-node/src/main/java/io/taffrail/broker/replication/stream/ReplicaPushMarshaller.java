@@ -13,8 +13,9 @@ import java.util.Collections;
 import java.util.List;
 
 /**
- * Parser of messages from leaders. Does not decode entries, because the log checks them when it
- * appends them. Parts are views: a replica whose log hangs keeps only those of its step, and drops
+ * Parses the replication messages that a follower receives from leaders. It does not decode
+ * entries, because the log checks them when it appends them. The parts of a merged message are
+ * views of one buffer: a replica whose log hangs keeps only the parts that it is writing, and drops
  * the others after a second.
  */
 record ReplicaPushMarshaller(ReceiveBuffers buffers)

@@ -25,7 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Shared parts of a broker's tiers: the store, the cache, and the tick that steps their leaders. It
+ * Runs tiered storage on a broker. It owns what all tiered partitions use together: the object
+ * store, the download cache, and the timer that drives their leaders' work and checks the store. It
  * does nothing until the cluster has a tiered topic. Thread-safe.
  */
 public final class BrokerTiers implements AutoCloseable {

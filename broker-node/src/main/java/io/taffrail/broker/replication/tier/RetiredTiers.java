@@ -24,8 +24,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Deletion of the objects of topics that were deleted or are no longer tiered (S7). The live broker
- * with the lowest id does it. Belongs to the timer's thread.
+ * Deletes from the object store the objects of topics that were deleted or are no longer tiered
+ * (S7), once no backup may need them. The live broker with the lowest id does it. Belongs to the
+ * timer's thread.
  */
 final class RetiredTiers {
     private static final Logger LOG = LoggerFactory.getLogger(RetiredTiers.class);

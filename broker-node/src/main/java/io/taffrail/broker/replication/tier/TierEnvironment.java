@@ -15,7 +15,8 @@ import java.util.function.Consumer;
 import org.slf4j.LoggerFactory;
 
 /**
- * Services of the broker that tiers use.
+ * Bundles the settings, threads and services of the broker that tiered storage uses, and runs its
+ * blocking work off the timer's thread.
  *
  * @param retentionInterval time between two looks at the age of a partition's records
  * @param sweepInterval time between two listings of a partition's objects (S6)

@@ -25,8 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Work of a tiered partition's leader in one leader epoch: it commits the starts that retention
- * asks for, deletes local segments, and uploads closed ones. Only the uploads need the store (S11).
+ * Runs tiered storage for one partition that this broker leads, in one leader epoch. It has the
+ * controllers commit the log start and local start offsets that retention asks for, deletes local
+ * segments, and uploads closed ones. Of these, only the uploads need the object store (S11).
  *
  * <p>Any thread may call the public methods. All decisions run on the timer's thread.
  */

@@ -5,7 +5,10 @@ import io.taffrail.logstore.transaction.Visibility;
 import java.util.Optional;
 import java.util.OptionalLong;
 
-/** Leader of a partition, as its tier sees it. Thread-safe. No method blocks. */
+/**
+ * Lets tiered storage ask a partition's leader how far its log is committed, and tell it when the
+ * start of the log may have moved. Thread-safe. No method blocks.
+ */
 public interface TieredLeader {
     /** Returns what readers of committed records may see, or empty while that is not known. */
     Optional<Visibility> visibility();

@@ -13,8 +13,9 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Formatting of data directories. Distinguishes an empty directory from one that has lost its
- * identity.
+ * Creates and formats a node's data directory, and keeps other users of the machine out of it. It
+ * refuses to format a directory that has data but no {@code node.properties}, because that one has
+ * lost its identity or does not belong to Taffrail.
  */
 record DirectoryFormat(FileSystem files, Path directory) {
     /**

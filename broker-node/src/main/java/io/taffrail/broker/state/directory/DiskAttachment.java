@@ -7,7 +7,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
 
-/** Number that Linux, since 5.15, gives a disk each time that it is attached. */
+/**
+ * Reads the number ({@code diskseq}) that Linux, since 5.15, gives a disk each time that it is
+ * attached. A broker uses it to notice that its disk was attached again although the machine did
+ * not reboot.
+ */
 final class DiskAttachment {
     private static final Path BLOCK_DEVICES = Path.of("/sys/dev/block");
 

@@ -24,9 +24,10 @@ import java.util.OptionalLong;
 import java.util.UUID;
 
 /**
- * Data directory of a stopped node, for a recovery (P24). It is locked while it is open. Unlike
- * {@link DataDirectory}, opening it formats nothing and keeps the mark of a clean stop. Not
- * thread-safe.
+ * Opens a stopped node's data directory for the disaster recovery of a cluster ({@code taffrail
+ * recovery}, P24), and reports which logs and metadata it holds. The directory is locked while it
+ * is open. Unlike {@link DataDirectory}, opening it formats nothing and keeps the mark of a clean
+ * stop. Not thread-safe.
  */
 public final class StoppedDirectory implements Closeable {
     private static final String NEXT_RAFT = DataDirectory.RAFT + ".next";

@@ -22,8 +22,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Metadata image in effect on this broker, and the callers that wait for a later one. Thread-safe,
- * but only {@link MetadataFollower} publishes images, one after the other.
+ * Holds this broker's current copy of the cluster's metadata, and notifies the listeners and
+ * callers that wait for a newer one. Thread-safe, but only {@link MetadataFollower} publishes
+ * images, one after the other.
  */
 public final class ClusterState implements ClusterView {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterState.class);

@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.state.metadata;
 
-/** Contact with the active controller, apart from the metadata feed. Thread-safe. */
+/**
+ * Tells {@code MetadataFollower} what this broker has heard from the active controller outside the
+ * metadata feed, so that it can detect a feed that is stuck. Thread-safe.
+ */
 public interface ControllerContact {
     /**
      * Returns how many answers have arrived. While this number stays the same, there is no contact.

@@ -12,9 +12,10 @@ import io.taffrail.model.LogFailure;
 import java.util.Optional;
 
 /**
- * Writers that this broker has seen closed. Transact appends nothing for them, because each attempt
- * would leave aborted records. Asking the coordinator first would add a round trip to every commit.
- * A closed writer never opens again, so no entry gets stale. Thread-safe.
+ * Remembers up to 1,000 transactional producers ("writers") that this broker has seen closed. The
+ * Transact RPC appends nothing for them, because each attempt would leave aborted records; asking
+ * the coordinator first would add a round trip to every commit. A closed writer never opens again,
+ * so no entry gets stale. Thread-safe.
  */
 final class ClosedWriters {
     private static final int MAX_WRITERS = 1_000;

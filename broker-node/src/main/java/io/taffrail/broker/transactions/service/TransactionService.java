@@ -42,7 +42,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.function.Supplier;
 
-/** TransactionService, and ShareService for other brokers. Thread-safe; no method blocks. */
+/**
+ * Serves the transaction RPCs: TransactionService for clients, and the internal ShareService for
+ * other brokers. It also asks the coordinators regularly about transactions that are still open in
+ * the partitions that this broker leads. Thread-safe; no method blocks.
+ */
 public final class TransactionService {
     private final Environment environment;
     private final TransactionPartRouter leaders;

@@ -16,8 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Lifetime of the streams on one connection. When it is over, each long stream ends itself after a
- * complete response. The failure is RECONNECT if the connection is old, and SHUTTING_DOWN if the
+ * Tells the long-running streams of one connection when they must end. Each then ends itself after
+ * a complete response. The failure is RECONNECT if the connection is old, and SHUTTING_DOWN if the
  * server stops. Thread-safe.
  */
 public final class StreamLifetime {

@@ -13,7 +13,7 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.SSLParameters;
 
 /**
- * Protection of the HTTP port.
+ * Gives the HTTP port its TLS configuration, and refuses callers that may not read the metrics.
  *
  * @param metricsRefusal returns why a request may not read the metrics, or empty if it may; may
  *     block

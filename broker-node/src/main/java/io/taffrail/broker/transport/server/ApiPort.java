@@ -8,8 +8,9 @@ import java.net.InetSocketAddress;
 import java.net.Socket;
 
 /**
- * Address on which the API will listen. A port that the system has chosen is held until then,
- * because the controller announces it seconds earlier, and any other socket could get it meanwhile.
+ * Reserves the port on which the gRPC server will listen, if the system chooses it (port 0). The
+ * port is held until the server starts, because the controller announces it seconds earlier, and
+ * any other socket could get it meanwhile.
  */
 public final class ApiPort implements Closeable {
     /** Does not listen, so that early callers are refused and try again. */

@@ -10,8 +10,8 @@ import java.net.SocketAddress;
 import javax.net.ssl.SSLSession;
 
 /**
- * Protection of a server. It intercepts every call, and sees parsed requests. Called on the event
- * loops.
+ * Plugs TLS, authentication and access control into the gRPC server. It intercepts every call, and
+ * sees parsed requests. Called on the event loops.
  */
 public interface ApiSecurity extends ServerInterceptor {
     /**

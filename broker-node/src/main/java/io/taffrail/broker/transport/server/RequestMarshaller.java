@@ -21,9 +21,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Marshaller that reads like that of its method, but keeps the limits of {@link RequestSizeLimit},
- * and returns errors instead of throwing them. The records of Produce stay off the heap.
- * Thread-safe.
+ * Parses incoming gRPC requests with their method's own marshaller, within the limits of {@link
+ * RequestSizeLimit}. It returns errors instead of throwing them, so that {@code MalformedRequests}
+ * can answer with the right status. The records of Produce stay off the heap. Thread-safe.
  */
 final class RequestMarshaller<Q> implements Marshaller<RequestParseResult<Q>> {
     private final MethodDescriptor<Q, ?> method;

@@ -5,8 +5,9 @@ import io.netty.buffer.ByteBuf;
 import io.netty.buffer.UnpooledDirectByteBuf;
 
 /**
- * View of a pooled direct buffer. It releases the buffer and its charge once the transport has
- * written or dropped the bytes. Needed because pooled buffers do not report their release.
+ * Wraps a response's pooled direct buffer, and returns its bytes to the {@code
+ * ResponseMemoryBudget} once the transport has written or dropped them. It then releases the buffer
+ * too. It is needed because pooled buffers do not report their release.
  */
 final class ChargedBuffer extends UnpooledDirectByteBuf {
     private final ByteBuf owned;

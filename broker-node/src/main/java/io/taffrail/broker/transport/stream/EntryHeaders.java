@@ -11,8 +11,9 @@ import java.util.Optional;
 import java.util.zip.CRC32C;
 
 /**
- * Headers of the entries of a slice, one after the other. They are all that the broker reads of
- * entries that it sends from their file.
+ * Holds the headers of the stored record batches in a log slice, one after the other, and computes
+ * a checksum over them for the receiver. They are all that the broker reads of batches that it
+ * sends straight from their file (zero-copy).
  */
 public record EntryHeaders(ByteBuffer bytes) {
     /** Average size of entries below which reading their headers costs more than reading all. */

@@ -12,9 +12,10 @@ import java.io.OutputStream;
 import java.util.Optional;
 
 /**
- * Response in the form that gRPC reads. gRPC asks for the length first. Then the bytes are appended
- * to the buffer that {@link InjectingAllocator} gave the framer, or copied to gRPC's stream. Plain
- * reads work too, for transports that use neither {@link KnownLength} nor {@link Drainable}.
+ * Hands a {@code StreamResponse} to gRPC as an input stream, if possible without copying its
+ * entries. gRPC asks for the length first. Then the bytes are appended to the buffer that {@link
+ * InjectingAllocator} gave the framer, or copied to gRPC's stream. Plain reads work too, for
+ * transports that use neither {@link KnownLength} nor {@link Drainable}.
  */
 final class ResponseBytes extends InputStream implements KnownLength, Drainable {
     private final StreamResponse answer;

@@ -18,8 +18,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Engine of one streaming call that this broker serves. Runs everything that happens to the call on
- * one {@link StreamThread} and ends the call exactly once. An exception ends this call alone.
+ * Drives one streaming gRPC call that this broker serves: passes its events to a {@code
+ * StreamHandler}, and sends the responses. It runs everything that happens to the call on one
+ * {@link StreamThread} and ends the call exactly once. An exception ends this call alone.
  *
  * <p>The methods whose comments do not name another thread belong to the stream's thread.
  */

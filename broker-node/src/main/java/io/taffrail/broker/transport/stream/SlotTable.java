@@ -12,9 +12,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Open slots of a stream, by number. Slot 0 does not share its stream with others. The table also
- * remembers numbers that were closed recently, because a client uses a slot until it learns that
- * the slot was closed. Belongs to the stream's thread.
+ * Tracks the slots of a Produce or Fetch stream: the numbered channels with which one stream serves
+ * many partitions. Slot 0 does not share its stream with others. The table also remembers numbers
+ * that were closed recently, because a client uses a slot until it learns that the slot was closed.
+ * Belongs to the stream's thread.
  */
 public final class SlotTable<S> {
     private static final long OPEN_BYTES = 2 << 10;

@@ -5,8 +5,9 @@ import io.taffrail.api.SplitRequest;
 import java.io.InputStream;
 
 /**
- * Form in which a {@link SplitRequest} passes through gRPC's interface of marshallers. It has no
- * bytes to read: the marshaller of Produce takes the request and the loan of its records.
+ * Carries an already received Produce request ({@link SplitRequest}) to its marshaller, which gRPC
+ * only lets take an {@code InputStream}. It has no bytes to read: the marshaller takes the request
+ * and the loan of the buffer with its records.
  */
 public final class SplitRequestStream extends InputStream {
     private final SplitRequest request;

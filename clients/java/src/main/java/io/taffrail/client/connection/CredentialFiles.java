@@ -32,8 +32,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Credentials of a client in use. Looks for changes of their files before each call, which is cheap
- * because records travel in long streams. Thread-safe.
+ * Loads a client's TLS files and token, adds the token to each call, and reloads the files when
+ * they change. It looks for changes before each call, which is cheap because records travel in long
+ * streams. Thread-safe.
  */
 final class CredentialFiles implements ClientInterceptor {
     private static final Logger LOG = LoggerFactory.getLogger(CredentialFiles.class);

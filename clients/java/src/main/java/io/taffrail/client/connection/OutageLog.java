@@ -7,7 +7,10 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongSupplier;
 
-/** Reporter of an outage: after 2 s, again each minute, and at its end. Thread-safe. */
+/**
+ * Logs a warning when the client cannot reach the cluster or a part of it: after 2 s, again each
+ * minute, and when the outage ends. It also keeps the last failure for callers. Thread-safe.
+ */
 public final class OutageLog {
     private static final long QUIET_NANOS = Duration.ofSeconds(2).toNanos();
     private static final long REPEAT_NANOS = Duration.ofMinutes(1).toNanos();

@@ -9,8 +9,9 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * Certificate of this client, followed by its issuers. One that is not valid is still used, because
- * a proxy may accept it, and a broker names it in its audit log.
+ * Adds to a failed call's message that this client's certificate, or one of its issuers, is expired
+ * or not valid yet. Such a certificate is still used, because a proxy may accept it, and a broker
+ * names it in its audit log.
  *
  * @param origin file or setting, for messages
  */

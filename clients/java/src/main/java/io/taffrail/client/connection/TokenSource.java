@@ -15,8 +15,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Caller of the application's function for tokens. Connections that need one at the same time share
- * a call. Thread-safe.
+ * Gets bearer tokens from the function that the application supplied, on separate threads and with
+ * a timeout. Connections that need a token at the same time share one call. Thread-safe.
  */
 final class TokenSource implements AutoCloseable {
     static final Duration PATIENCE = Duration.ofSeconds(10);

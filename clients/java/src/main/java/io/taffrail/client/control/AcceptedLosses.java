@@ -9,7 +9,8 @@ import java.util.OptionalInt;
 import java.util.OptionalLong;
 
 /**
- * Answer of AdminService.AcceptLoss.
+ * Lists the partitions whose loss of records an operator has accepted, with the offsets that may be
+ * lost. It is the answer of AdminService.AcceptLoss.
  *
  * @param remainingCount number of partitions that need another call
  */

@@ -6,7 +6,8 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Request to restore a recovery point.
+ * Asks to restore the whole cluster, or one topic, from a backup (a recovery point in the object
+ * store).
  *
  * @param clusterId whose points to use, or an empty text
  * @param topic the only one to restore, or an empty text

@@ -67,8 +67,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /**
- * Implementation of {@link Admin} that sends the calls to any broker. The command line also uses
- * its groups of calls, such as {@link #topics}, because they return each result as a {@link
+ * Implements {@code Admin} by sending each call to any broker. The work is done by one class for
+ * each family of calls, such as {@code TopicCalls}. The command line also uses those classes
+ * directly, through methods such as {@link #topics}, because they return each result as an {@code
  * AdminReply}.
  */
 public final class RemoteAdmin implements Admin {

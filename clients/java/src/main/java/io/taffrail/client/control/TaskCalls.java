@@ -24,7 +24,10 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
 
-/** Admin calls about the single jobs of work queues, and about their deliveries. */
+/**
+ * Makes the admin calls that list, find, cancel, retry, redrive and discard single jobs of a work
+ * queue, and those that control the queue's deliveries.
+ */
 public final class TaskCalls {
     /** Number of jobs that one call may name. */
     public static final int MAX_NAMED = 100;

@@ -41,7 +41,11 @@ import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** Admin calls about topics and their records. */
+/**
+ * Sends the admin client's requests about topics, with retries, and translates the answers. It
+ * creates, restores, lists, describes and deletes topics, changes their settings, adds partitions,
+ * and deletes the records before an offset.
+ */
 public final class TopicCalls {
     private final ClusterConnection connection;
 

@@ -23,7 +23,10 @@ import java.time.Instant;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Admin calls about transactions. */
+/**
+ * Makes the admin calls that list open transactions, describe transactional producers (which the
+ * API calls writers), and abort a transaction.
+ */
 public final class TransactionCalls {
     private final ClusterConnection connection;
 

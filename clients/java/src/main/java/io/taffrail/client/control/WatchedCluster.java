@@ -23,7 +23,11 @@ import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** Watch of the cluster that continues at another broker when its stream breaks. Thread-safe. */
+/**
+ * Receives the cluster's changes from a broker and passes them to the application's listener, in
+ * order. When the stream breaks, it continues at another broker. It requests an update only after
+ * the listener has handled the last one, so updates do not pile up. Thread-safe.
+ */
 final class WatchedCluster implements ClusterWatch {
     private static final Logger LOG = LoggerFactory.getLogger(WatchedCluster.class);
 

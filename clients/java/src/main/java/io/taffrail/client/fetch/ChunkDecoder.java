@@ -19,8 +19,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Decoder of the records of one chunk between two offsets, some at a time. Decompresses a batch
- * only when its records are needed. For one thread at a time.
+ * Turns the batches of one Fetch response (a chunk) into consumer records, some at a time, and only
+ * between two offsets. It skips control batches, verifies checksums if asked to, and decompresses a
+ * batch only when its records are needed. For one thread at a time.
  */
 final class ChunkDecoder {
     private static final ByteBuffer NOTHING = ByteBuffer.allocate(0);

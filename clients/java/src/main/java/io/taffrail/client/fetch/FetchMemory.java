@@ -8,9 +8,10 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Limit of the records that a consumer has fetched. Credit alone is no limit, because each
- * partition may exceed its window by a batch. At the limit, readers close their slots and open them
- * again in turn. Used only under the consumer's lock.
+ * Limits the memory of the records that a consumer has fetched ahead. Flow-control credit alone is
+ * no limit, because each partition may exceed its window by a batch. At the limit, partition
+ * readers close their slots in the fetch stream, and take turns to open them again. Used only under
+ * the consumer's lock.
  */
 final class FetchMemory {
     /**

@@ -26,9 +26,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Partitions of a consumer, as the application's threads use them: they assign, seek, wait for
- * records and take them. The {@link ConsumerFetcher} fetches them in the background. Thread-safe.
- * Its monitor is the consumer's lock, which is never held while records are decoded.
+ * Holds a consumer's assigned partitions for the application's threads, which assign, seek, wait
+ * for records and take them. The {@code ConsumerFetcher} fetches the records in the background.
+ * Thread-safe: its monitor is the consumer's lock, which is never held while records are decoded.
  */
 final class FetchSession {
     private static final Logger LOG = LoggerFactory.getLogger(FetchSession.class);

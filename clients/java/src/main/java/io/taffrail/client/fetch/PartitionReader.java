@@ -24,10 +24,10 @@ import java.util.OptionalLong;
 import java.util.function.LongConsumer;
 
 /**
- * Position of a consumer in one partition, and the chunks fetched ahead of it. The position is
- * behind the last record that {@code poll} returned; after a break, everything from there on is
- * fetched again. Used only under the consumer's lock, except for the decoder, which the polling
- * thread borrows.
+ * Tracks a consumer's position in one partition, and buffers the chunks of batches that were
+ * fetched ahead of it. The position is just after the last record that {@code poll} returned; if
+ * the fetch stream breaks, everything from there on is fetched again. Used only under the
+ * consumer's lock, except for the decoder, which the polling thread borrows.
  */
 final class PartitionReader {
     /**

@@ -17,9 +17,9 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Parser of Fetch responses that reads large ones into the arrays of earlier responses. An array is
- * used again only if all its users say that they are done. Otherwise it is ordinary garbage, and so
- * is a spare that waits too long. Thread-safe.
+ * Parses Fetch responses for gRPC, and pools the byte arrays of large ones, so that a later
+ * response needs no new array. An array is used again only after all its users have released it.
+ * Otherwise it is ordinary garbage, and so is a spare that waits too long. Thread-safe.
  */
 final class ResponseArrays implements MethodDescriptor.Marshaller<ResponseArrays.Response> {
     static final int MIN_BYTES = 16 << 10;

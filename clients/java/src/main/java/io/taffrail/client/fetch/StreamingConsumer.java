@@ -23,9 +23,9 @@ import java.util.OptionalLong;
 import java.util.Set;
 
 /**
- * Implementation of {@link Consumer}. {@link FetchSession} holds all state under its lock, and its
- * {@link ConsumerFetcher} keeps the slots of the partitions open. Records are decoded outside that
- * lock.
+ * Implements {@code Consumer}, which reads the partitions that its caller assigns, without a group.
+ * {@code FetchSession} holds all state under its lock, and its {@code ConsumerFetcher} keeps a slot
+ * in a fetch stream open for each partition. Records are decoded outside that lock.
  */
 public final class StreamingConsumer implements Consumer {
     private final ConsumerSettings settings;

@@ -23,8 +23,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * Commits of a member, one request at a time. Positions that are processed meanwhile wait for the
- * next request, which then has only the newest ones. Thread-safe.
+ * Commits a group member's offsets to the coordinator, one request at a time. Positions that are
+ * processed meanwhile wait for the next request, which then has only the newest ones. A commit
+ * first waits until the records that this client's producers sent earlier are acknowledged.
+ * Thread-safe.
  */
 final class GroupCommits {
     /** Maximum number of positions in a request; see CommitRequest. */

@@ -31,9 +31,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Membership in a group. Keeps a stream to the coordinator open, through any broker, and answers
- * its heartbeats in the background, on gRPC's threads and the client's timer. Thread-safe. The
- * monitor of the {@link MemberPositions} guards it, so that a response changes both in one step.
+ * Joins a consumer group and keeps the member in it. It keeps a stream to the coordinator open,
+ * through any broker, receives changes of the assignment, and answers heartbeats in the background,
+ * on gRPC's threads and the client's timer. Thread-safe: the monitor of the {@code MemberPositions}
+ * guards it, so that a response changes both in one step.
  */
 final class GroupMembership {
     private static final Logger LOG = LoggerFactory.getLogger(GroupMembership.class);

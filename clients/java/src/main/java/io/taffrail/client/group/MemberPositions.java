@@ -23,11 +23,12 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 
 /**
- * Partitions of a group's member, and how far each is delivered, processed and committed. Releases
- * a revoked partition when its records are processed and their outputs are stored.
+ * Tracks which partitions a group member owns, and up to which offset each is delivered, processed
+ * and committed. It releases a revoked partition when its records are processed, and the records
+ * that the client has produced meanwhile (its outputs) are stored.
  *
  * <p>Thread-safe: the application's threads report their progress, and gRPC's threads the answers
- * of the coordinator. Its monitor is the member's lock, which also guards the {@link
+ * of the coordinator. Its monitor is the member's lock, which also guards the {@code
  * GroupMembership}.
  */
 final class MemberPositions {

@@ -8,7 +8,10 @@ import io.taffrail.client.fetch.StreamingConsumer;
 import java.util.List;
 import java.util.Optional;
 
-/** Source of a group consumer's statistics. Called under the consumer's monitor. */
+/**
+ * Builds a group consumer's {@code ConsumerStats}, such as its last failure and the lag of each
+ * partition. Called under the consumer's monitor.
+ */
 final class MemberStatistics {
     private final GroupMembership membership;
     private final MemberPositions positions;

@@ -13,8 +13,9 @@ import java.util.RandomAccess;
 import java.util.Spliterator;
 
 /**
- * Result of a poll that notes whether an exception or a break has left the loop over it.
- * Thread-safe.
+ * Holds the records that a poll returns, and notices whether the application has left its loop over
+ * them early, by an exception or a break. The consumer can then tell that they may not all be
+ * processed. Thread-safe.
  */
 final class PolledRecords extends ForwardingList<ConsumerRecord> implements RandomAccess {
     private final List<ConsumerRecord> records;

@@ -22,9 +22,10 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Member of a group as a processor uses it. It reads only the partitions that the processor wants,
- * queues changes of the assignment, and keeps a revoked partition until {@link #release}. For one
- * thread, except {@link #consumer} and {@link #abandon}.
+ * Supplies a processor with records from a group consumer, and commits the processor's progress. It
+ * reads only the partitions that the processor wants, queues changes of the assignment, and keeps a
+ * revoked partition until {@link #release}. For one thread, except {@link #consumer} and {@link
+ * #abandon}.
  */
 public final class ProcessorInput {
     /** Records of one partition that are decoded at a time. */

@@ -31,12 +31,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Partitions that a group consumer reads. Owns the {@link MemberAssignmentState} and keeps the
- * reader in step with them: only this class assigns, moves and pauses the reader's partitions.
+ * Makes the {@code StreamingConsumer} inside a group consumer (the reader) read the partitions that
+ * the group has assigned. It owns the {@code MemberAssignmentState}, and only this class assigns,
+ * moves and pauses the reader's partitions.
  *
  * <p>Thread-safe: the polling thread, the application's other threads and the client's timer call
- * it, and it takes the consumer's monitor. The unannounced partitions need no lock, because only
- * the polling thread uses them.
+ * it, and it takes the consumer's monitor. The partitions that are not yet announced to the
+ * listener need no lock, because only the polling thread uses them.
  */
 final class ReaderAssignment {
     private static final Logger LOG = LoggerFactory.getLogger(ReaderAssignment.class);

@@ -12,7 +12,8 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Furthest positions that a member has returned, to report commits of other records. Thread-safe.
+ * Remembers how far a group consumer's polls have returned each partition, to detect when the
+ * application commits a record that this consumer did not return. Thread-safe.
  */
 final class ReturnedRecords {
     private final String groupId;

@@ -16,8 +16,9 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Asks the cluster which offset of a partition a start position such as "earliest" or a timestamp
- * stands for. A group consumer needs the offset itself, because it commits it.
+ * Turns a start position such as "earliest" or a timestamp into an offset of one partition, which a
+ * group consumer needs because it commits it. It also checks that a given offset is not beyond the
+ * end of the log. Both block while they ask the cluster.
  */
 final class StartOffsetLookup {
     private final Admin admin;

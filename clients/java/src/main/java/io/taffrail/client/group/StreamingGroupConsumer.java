@@ -28,12 +28,13 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.LongFunction;
 
 /**
- * Implementation of {@link GroupConsumer}. The coordinator's changes arrive in the background, but
- * only {@link #poll} applies them to the reader. So records never belong to a grant that is newer
- * than the one under which they were read. Each carries its grant, so a late commit cannot undo a
- * reset (G1).
+ * Implements {@code GroupConsumer}: it joins a group, reads the assigned partitions and commits
+ * their offsets. The coordinator's changes arrive in the background, but only {@link #poll} applies
+ * them, so records never belong to a grant (one assignment of a partition to a member) that is
+ * newer than the one under which they were read. Each record carries its grant, so a late commit
+ * cannot undo a reset of the offsets (G1).
  *
- * <p>The monitor guards the {@link ReaderAssignment}. It is not held while the listener runs.
+ * <p>The monitor guards the {@code ReaderAssignment}. It is not held while the listener runs.
  */
 public final class StreamingGroupConsumer implements GroupConsumer {
     /** Times that a seek waits for the end of the log. It must also work without a broker. */

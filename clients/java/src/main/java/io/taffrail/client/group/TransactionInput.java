@@ -14,7 +14,11 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** Records that a group consumer has returned since the last transaction (T6). Thread-safe. */
+/**
+ * Links a group consumer to a transactional producer. It tracks the offsets of the records that the
+ * consumer has returned since the last transaction, so that the next one commits them (T6). After
+ * an abort, it rewinds the consumer to the group's committed offsets. Thread-safe.
+ */
 public final class TransactionInput {
     private final GroupMembership membership;
     private final MemberPositions positions;

@@ -23,7 +23,10 @@ import java.util.concurrent.TimeoutException;
 import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
-/** Writer of a processor's dead letters. Thread-safe. */
+/**
+ * Writes the records that a processor's handler could not process to the dead-letter topic, and
+ * waits until each is stored. It retries transient errors until the processor stops. Thread-safe.
+ */
 final class DeadLetterTopic implements AutoCloseable {
     /** Time that a letter still gets after a stop. Without an answer, its record is repeated. */
     private static final Duration STOP_PATIENCE = Duration.ofSeconds(5);

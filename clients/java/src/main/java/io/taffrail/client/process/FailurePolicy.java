@@ -13,7 +13,11 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.stream.Stream;
 
-/** Decisions about a handler that has thrown. Immutable. */
+/**
+ * Decides what happens after the application's handler has thrown an exception: whether the record
+ * is retried, after which backoff, and what follows the last attempt. It also describes the
+ * exception as text, such as for a dead letter. Immutable.
+ */
 public record FailurePolicy(RetrySettings retry, OnFailure choice) {
     private static final int MAX_ERROR_BYTES = 1_000;
     private static final Duration LONGEST_DOUBLED = Duration.ofSeconds(30);

@@ -17,8 +17,9 @@ import java.util.function.BiConsumer;
 import java.util.stream.Collectors;
 
 /**
- * Loop of a processor on the application's thread: reads what the schedule wants, begins its tasks,
- * and commits its progress.
+ * Runs a processor on the application's thread. It reads the records that the {@code
+ * HandlerSchedule} has room for, starts the handler calls (tasks) that the schedule chooses, and
+ * commits the offsets of finished records.
  *
  * @param <T> type of the tasks
  */

@@ -5,7 +5,8 @@ import io.taffrail.client.connection.HealthLog;
 import java.time.Duration;
 
 /**
- * Log of the causes of a RetryLaterException, so that a lasting error does not look like idleness.
+ * Logs a warning, at most once a minute, when a handler postpones records with a {@code
+ * RetryLaterException} that has a cause. Otherwise a lasting error would look like idleness.
  * Thread-safe.
  */
 public final class PostponementLog {

@@ -13,7 +13,11 @@ import java.util.Map;
 import java.util.PriorityQueue;
 import java.util.Queue;
 
-/** Schedule of single records. Partitions take turns after each record. */
+/**
+ * Chooses the next record for a processor whose handler takes one record at a time. It limits how
+ * many handlers run at once, and holds failed records until their retry is due. Partitions take
+ * turns after each record, and a {@code KeyOrderedWindow} keeps the order within each.
+ */
 final class RecordSchedule implements HandlerSchedule<KeyOrderedWindow.Entry> {
     private record Retry(long due, KeyOrderedWindow.Entry entry) {}
 

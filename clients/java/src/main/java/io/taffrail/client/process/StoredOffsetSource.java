@@ -5,7 +5,10 @@ import io.taffrail.client.PartitionRef;
 import java.util.Map;
 import java.util.Set;
 
-/** The application's own offsets, for which a processor asks when it is assigned partitions. */
+/**
+ * Looks up the offsets that the application stores itself, outside the consumer group. A processor
+ * calls it when it is assigned partitions.
+ */
 @FunctionalInterface
 public interface StoredOffsetSource {
     Map<PartitionRef, Long> find(Set<PartitionRef> assigned) throws Exception;

@@ -6,7 +6,10 @@ import io.taffrail.client.ProducerRecord;
 import java.util.List;
 import java.util.OptionalLong;
 
-/** Records that are stored together or not at all. Immutable. */
+/**
+ * Holds the records of one append call, which are stored in one partition together or not at all.
+ * It may name the offset at which the log must end for the append to succeed. Immutable.
+ */
 record AtomicAppend(
         PartitionRef partition, List<ProducerRecord> records, OptionalLong expectedOffset) {
     AtomicAppend {

@@ -9,9 +9,9 @@ import java.util.Optional;
 import java.util.function.IntSupplier;
 
 /**
- * Source of the memory in which a producer builds batches. Only partitions with large batches use
- * it again. If all did, each partition would in time hold the memory of a full batch, which {@link
- * BufferBudget} does not count. Thread-safe.
+ * Pools the builders in whose memory a producer builds its batches. Only partitions with large
+ * batches get a used builder. If all did, each partition would in time hold the memory of a full
+ * batch, which {@code BufferBudget} does not count. Thread-safe.
  */
 final class BatchBuilders {
     /** Size from which a batch that is not full is likely to outlive a garbage collection. */

@@ -10,7 +10,10 @@ import io.taffrail.model.batch.RecordCursor;
 import java.nio.ByteBuffer;
 import java.util.List;
 
-/** Functions that create encoded batches from others. They do not change the originals. */
+/**
+ * Copies an encoded batch with another producer id, epoch and sequence, or splits it in two. The
+ * original does not change.
+ */
 final class BatchCopies {
     private BatchCopies() {}
 

@@ -18,9 +18,11 @@ import java.util.Optional;
 import java.util.OptionalLong;
 
 /**
- * Batches of one partition between the queue and their acknowledgement. Unanswered batches are
- * older than batches that wait to be resent, and these are older than the queue. Sequences have no
- * gaps, except where batches failed. Used only on the producer's thread.
+ * Tracks one partition's batches from when they leave the {@code BatchQueue} until they are
+ * acknowledged: it gives them sequence numbers, limits how many are in flight, and resends them in
+ * order. Unanswered batches are older than batches that wait to be resent, and these are older than
+ * the queue. Sequences have no gaps, except where batches failed. Used only on the producer's
+ * thread.
  */
 final class BatchPipeline {
     /** With so many unanswered batches, the open batch keeps growing after its linger time. */

@@ -20,9 +20,9 @@ import java.util.function.IntFunction;
 import java.util.function.Supplier;
 
 /**
- * Batches of one partition that were never sent: full ones, and the open batch, which still takes
- * records. Thread-safe: callers of {@code send} append records, and the producer's thread takes
- * batches.
+ * Collects a producer's records for one partition into batches, and holds these until they are
+ * first sent: the full ones, and the open batch, which still takes records. Thread-safe: callers of
+ * {@code send} append records, and the producer's thread takes batches.
  */
 final class BatchQueue {
     /** Time after its linger time for which a batch that cannot be sent takes more records. */

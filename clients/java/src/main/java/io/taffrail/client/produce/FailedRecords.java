@@ -8,7 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Summary of records that failed.
+ * Sums up the records that a producer failed to deliver, so that a flush or close can report them
+ * in one exception.
  *
  * @param first failure of the first of them
  * @param maybeStored whether any of them may be stored

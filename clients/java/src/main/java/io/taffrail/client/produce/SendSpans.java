@@ -21,7 +21,10 @@ import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Factory of the spans of sent records. Thread-safe. */
+/**
+ * Starts and ends the OpenTelemetry span of a record that a producer sends, and puts the span's
+ * context into the record's headers. Thread-safe.
+ */
 final class SendSpans {
     private static final AttributeKey<String> SYSTEM = AttributeKey.stringKey("messaging.system");
     private static final AttributeKey<String> OPERATION =

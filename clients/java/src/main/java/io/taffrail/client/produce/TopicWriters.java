@@ -5,8 +5,9 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.IntFunction;
 
 /**
- * Writers of one topic by the number of their partition. With many partitions, a map would cost
- * each record several cache misses. Thread-safe.
+ * Finds the {@code PartitionWriter} for a partition of one topic, in an array indexed by the
+ * partition's number. With many partitions, a map would cost each record several cache misses.
+ * Thread-safe.
  */
 final class TopicWriters {
     private final IntFunction<PartitionWriter> source;

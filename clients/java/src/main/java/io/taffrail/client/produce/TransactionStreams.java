@@ -14,7 +14,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Producer for the large transactions of one writer. For one thread. */
+/**
+ * Sends the records of a transactional producer's large transactions as batches on produce streams.
+ * At the end of a transaction, it adds the number of records in each partition to the commit
+ * request. For one thread.
+ */
 public final class TransactionStreams {
     private final long writerId;
     private final StreamingProducer producer;

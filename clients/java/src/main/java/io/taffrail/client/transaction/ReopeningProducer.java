@@ -14,7 +14,11 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
-/** Transactional producer that opens a new writer after each abort. */
+/**
+ * Implements {@code TransactionalProducer}. Its transactions run under a writer, which is a
+ * producer id that it opens at the coordinator when first needed. An abort closes the writer, so
+ * the next transaction opens a new one.
+ */
 public final class ReopeningProducer implements TransactionalProducer {
     private final ClusterConnection connection;
     private final String groupId;

@@ -14,7 +14,10 @@ import io.taffrail.model.batch.RecordHeader;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Records of a transaction that still fits into one call. For one thread. */
+/**
+ * Buffers a transaction's records while they are small enough, up to 64 KiB, to be sent in the
+ * commit request itself. For one thread.
+ */
 final class SmallTransaction {
     /** Size above which batches on streams are cheaper than single records in a call. */
     private static final int MAX_BYTES = 64 << 10;

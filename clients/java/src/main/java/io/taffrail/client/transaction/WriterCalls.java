@@ -19,7 +19,11 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 
-/** Calls about one open writer. Thread-safe. */
+/**
+ * Makes the RPCs that open a writer (the producer id of a transactional producer), commit its
+ * transactions and close it. If a commit's outcome is unclear, it closes the writer to learn
+ * whether the transaction was committed. Thread-safe.
+ */
 final class WriterCalls {
     /** Codes of failures that the records or the credentials cause, and not the writer's state. */
     private static final Set<String> FINAL_CODES =

@@ -15,8 +15,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Transactions of one writer, until it is closed. A small one is a single call. A large one sends
- * its batches on streams, and commits their counts. For one thread.
+ * Numbers and commits, in order, the transactions of one writer (the producer id of a transactional
+ * producer), until that is closed. A small transaction is a single call that carries its records. A
+ * large one sends its batches on streams, and its commit carries only their record counts. For one
+ * thread.
  */
 final class WriterSession {
     private static final int MAX_COMMITS_IN_PROGRESS = 4;

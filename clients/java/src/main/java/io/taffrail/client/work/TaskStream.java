@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Work stream of one worker. Opens it again after each passing failure, so that the worker keeps
- * its tasks. Thread-safe.
+ * Keeps open the Work stream on which a queue worker receives its tasks. After each transient error
+ * it opens the stream again, so that the worker keeps its tasks. If a broker stays silent, it tries
+ * another. Thread-safe.
  */
 final class TaskStream {
     private static final Duration TICK = Duration.ofMillis(500);

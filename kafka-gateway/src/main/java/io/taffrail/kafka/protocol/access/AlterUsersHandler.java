@@ -27,8 +27,9 @@ import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData.Alt
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * AlterUserScramCredentials: sets and removes verifiers. The salted password is as good as the
- * password, so only the keys that follow from it leave the gateway.
+ * AlterUserScramCredentials: sets and removes the SCRAM credentials of users. The salted password
+ * in the request is as good as the password, so only the stored key and server key that are derived
+ * from it leave the gateway.
  */
 public final class AlterUsersHandler {
     /** Change of one mechanism, which is a removal if it has no upsertion. */

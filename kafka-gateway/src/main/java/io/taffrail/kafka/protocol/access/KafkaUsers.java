@@ -3,7 +3,11 @@ package io.taffrail.kafka.protocol.access;
 
 import io.taffrail.model.access.NamePattern;
 
-/** Translator between the names of Kafka's users and principals. Each has one form. */
+/**
+ * Converts between the user names in Kafka's ACLs and quotas and Taffrail's principals, which begin
+ * with {@code cert:} or {@code token:}. Each principal has exactly one name, so a name reads back
+ * as it was written.
+ */
 final class KafkaUsers {
     private KafkaUsers() {}
 

@@ -11,7 +11,10 @@ import org.apache.kafka.common.message.AlterClientQuotasRequestData.EntryData;
 import org.apache.kafka.common.message.AlterClientQuotasRequestData.OpData;
 import org.apache.kafka.common.quota.ClientQuotaEntity;
 
-/** Decision on one entry of AlterClientQuotas. Pure. */
+/**
+ * Computes the quota that results from one entry of an AlterClientQuotas request, and refuses an
+ * entry that the cluster could not enforce as Kafka does. Pure.
+ */
 final class QuotaChange {
     static final String PRODUCER = "producer_byte_rate";
     static final String CONSUMER = "consumer_byte_rate";

@@ -15,8 +15,8 @@ import org.apache.kafka.common.message.AlterReplicaLogDirsResponseData.AlterRepl
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * AlterReplicaLogDirs: accepts the one directory of this broker, which the plans of Kafka's tools
- * name.
+ * AlterReplicaLogDirs: moves nothing, because a broker has only one data directory. It accepts that
+ * directory, which the reassignment plans of Kafka's tools name, and refuses any other.
  */
 public final class AlterLogDirsHandler {
     private AlterLogDirsHandler() {}

@@ -38,8 +38,8 @@ import java.util.function.Function;
 import org.apache.kafka.common.config.ConfigResource;
 
 /**
- * Settings that a request gives to a topic or removes from it, translated for the cluster. For one
- * thread.
+ * Collects the topic settings that a Kafka request sets or removes, translates them to Taffrail's,
+ * and sends the change to the cluster. For one thread.
  */
 final class ConfigChange {
     private static final Map<String, String> TIMESTAMPS =

@@ -6,8 +6,9 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * Setting of Kafka that a topic only stores. It affects only size or speed, or allows only values
- * whose promise Taffrail keeps.
+ * Describes one of Kafka's topic settings that Taffrail accepts and stores, but does not act on.
+ * That is safe because the setting affects only size or speed, or because only those values are
+ * allowed whose promise Taffrail keeps.
  *
  * @param allowed regular expression
  */

@@ -35,8 +35,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Metadata: brokers, topics and leaders. A gateway outside of the nodes shows gateways as brokers,
- * and one as the only replica of each partition.
+ * Metadata: lists the brokers, topics and partition leaders, and creates a missing topic if both
+ * the client and the gateway allow that. A gateway outside of the nodes shows the gateways as
+ * brokers, and one of them as the only replica of each partition.
  */
 public final class MetadataHandler {
     private static final short FIRST_VERSION_WITH_NULL_NAMES = 12;

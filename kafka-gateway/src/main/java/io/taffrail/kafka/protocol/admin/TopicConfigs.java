@@ -13,7 +13,10 @@ import java.util.Comparator;
 import java.util.List;
 import java.util.Optional;
 
-/** Settings of topics as Kafka's clients see them. */
+/**
+ * Lists a topic's settings with the names and values that Kafka's clients expect, including those
+ * that Taffrail only stores ({@code InertSetting}).
+ */
 final class TopicConfigs {
     static final String TIMESTAMP_TYPE = "message.timestamp.type";
 

@@ -8,8 +8,9 @@ import io.taffrail.model.LogFailure;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * Translator of failures. A failure after which records may be stored, or which passes, becomes an
- * error that clients retry.
+ * Converts Taffrail's failures to Kafka's error codes, which depend on the kind of request. A
+ * transient failure, or one after which the records may be stored, becomes an error that clients
+ * retry.
  */
 public final class KafkaErrors {
     private KafkaErrors() {}

@@ -21,8 +21,8 @@ import org.apache.kafka.common.message.ConsumerGroupDescribeResponseData.Describ
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * ConsumerGroupDescribe: groups of the newer protocol. Clients ask about all others with
- * DescribeGroups.
+ * ConsumerGroupDescribe: describes the members and assignments of groups that use Kafka's newer
+ * consumer protocol (KIP-848). Clients ask about all other groups with DescribeGroups.
  */
 public final class ConsumerGroupDescribeHandler {
     private static final byte CONSUMER = 1;

@@ -23,8 +23,9 @@ import org.apache.kafka.common.message.ConsumerGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * ConsumerGroupHeartbeat: all that a member of the newer group protocol says about itself
- * (KIP-848).
+ * ConsumerGroupHeartbeat: validates the one request with which a member joins, stays in and leaves
+ * a group under Kafka's newer consumer protocol (KIP-848), and passes it to the gateway's
+ * coordinator.
  */
 public final class ConsumerGroupHeartbeatHandler {
     /** Limit of ids and racks, which the cluster's tools show. */

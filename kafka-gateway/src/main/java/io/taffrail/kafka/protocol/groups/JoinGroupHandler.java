@@ -16,7 +16,10 @@ import org.apache.kafka.common.message.JoinGroupResponseData;
 import org.apache.kafka.common.message.JoinGroupResponseData.JoinGroupResponseMember;
 import org.apache.kafka.common.protocol.Errors;
 
-/** JoinGroup: the first barrier of a rebalance. */
+/**
+ * JoinGroup: passes a member's request to join a classic group to the gateway's coordinator. This
+ * is the first barrier of a rebalance, at which the answer waits for the other members to join.
+ */
 public final class JoinGroupHandler {
     private static final short FIRST_VERSION_WITH_OFFERED_IDS = 4;
     private static final short FIRST_VERSION_THAT_SKIPS = 9;

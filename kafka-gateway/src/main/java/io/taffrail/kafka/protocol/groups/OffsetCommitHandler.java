@@ -27,8 +27,8 @@ import org.apache.kafka.common.message.OffsetCommitResponseData.OffsetCommitResp
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * OffsetCommit: stores positions of the cluster's group with the same name. The last commit counts,
- * also if it moves back.
+ * OffsetCommit: stores a Kafka group's offsets in the Taffrail group with the same name. The last
+ * commit counts, even if it moves an offset back.
  */
 public final class OffsetCommitHandler {
     /** Limit of GroupPosition.metadata, and Kafka's default. */

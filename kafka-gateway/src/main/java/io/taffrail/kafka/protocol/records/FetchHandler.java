@@ -34,8 +34,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Fetch: waits until the connection's slots have enough records, and answers with them. Declines
- * fetch sessions, so each request names all its partitions.
+ * Fetch: waits until the connection's fetch stream from the cluster has buffered enough records of
+ * the requested partitions, or the wait is over, and answers with them. It declines Kafka's fetch
+ * sessions, so each request names all its partitions.
  */
 public final class FetchHandler {
     private static final Logger LOG = LoggerFactory.getLogger(FetchHandler.class);

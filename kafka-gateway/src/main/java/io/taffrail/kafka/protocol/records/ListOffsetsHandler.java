@@ -15,7 +15,10 @@ import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsPartit
 import org.apache.kafka.common.message.ListOffsetsResponseData.ListOffsetsTopicResponse;
 import org.apache.kafka.common.protocol.Errors;
 
-/** ListOffsets: an end of the log, or the first offset at a time. */
+/**
+ * ListOffsets: finds a partition's earliest or latest offset, the first offset at a given time, or
+ * the offset with the highest timestamp.
+ */
 public final class ListOffsetsHandler {
     private static final long LATEST = -1;
     private static final long HIGHEST_TIME = -3;

@@ -16,7 +16,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.apache.kafka.common.protocol.Errors;
 
-/** Queries for offsets that share calls. For the connection's thread. */
+/**
+ * Collects offset lookups for many partitions, and sends them to a broker together, at most 10,000
+ * in one ListOffsets call. Each result or error goes to the callback of its lookup. For the
+ * connection's thread.
+ */
 public final class OffsetQueries {
     /** Limit of the broker for one call. */
     private static final int MAX_QUERIES = 10_000;

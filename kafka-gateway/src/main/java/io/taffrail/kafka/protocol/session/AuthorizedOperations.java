@@ -13,7 +13,10 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 import org.apache.kafka.common.acl.AclOperation;
 
-/** Operations that a caller's rules allow, as the bits by which Kafka lists them (KIP-430). */
+/**
+ * Computes which operations a caller may perform on a topic, a group or the cluster, as the bit
+ * field that Kafka's responses carry (KIP-430).
+ */
 public record AuthorizedOperations(Predicate<Permission> allows) {
 
     private static final Map<AclOperation, Operation> OF_TOPICS =

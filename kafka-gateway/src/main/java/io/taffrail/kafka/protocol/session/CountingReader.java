@@ -8,8 +8,9 @@ import java.nio.ByteBuffer;
 import org.apache.kafka.common.protocol.ByteBufferAccessor;
 
 /**
- * Source of a request that limits the number of its fields, because a byte can become an object of
- * fifty. It also limits the CPU time of parsing. For one thread.
+ * Feeds the bytes of a request to Kafka's parser, and stops it if the request has too many fields
+ * or takes too much CPU time. A limit on bytes is not enough, because one byte can become an object
+ * of fifty. For one thread.
  */
 public final class CountingReader extends ByteBufferAccessor {
     /** Enough for 10,000 partitions with a topic each. */

@@ -20,8 +20,10 @@ import org.apache.kafka.common.message.SaslAuthenticateResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * SaslAuthenticate: a broker checks the credential, and gets a token with all later calls: the
- * user's key, or the client's own token. Clients send a new one before it expires (KIP-368).
+ * SaslAuthenticate: passes a client's credential to a broker, which checks it. All later calls of
+ * the connection to the cluster carry a token: the one that the broker returned for the user
+ * (called the user's key), or else the client's own. Clients send a new token before it expires
+ * (KIP-368).
  */
 public final class SaslAuthenticateHandler {
     /** Lifetime of a token that a broker accepts although it has expired by this clock. */

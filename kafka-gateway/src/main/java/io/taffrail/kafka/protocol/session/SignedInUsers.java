@@ -13,9 +13,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Connections that have signed in with a password or a token. Asks the cluster whether their keys
- * still count, and ends those whose user has changed (U3), or has taken their token's name (U7).
- * The brokers end their calls by themselves, but an idle connection has none. Thread-safe.
+ * Tracks the Kafka connections that have signed in with a password or a token, and regularly asks
+ * the cluster whether their tokens (here called keys) are still valid. It closes a connection if
+ * its user has changed (U3), or if a user has taken the name in its token (U7). The brokers end the
+ * calls of such a connection by themselves, but an idle connection has none. Thread-safe.
  */
 public final class SignedInUsers {
     /** Time between two calls of {@link #review}. */

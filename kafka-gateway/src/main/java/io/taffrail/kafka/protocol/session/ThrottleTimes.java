@@ -6,7 +6,11 @@ import java.util.Set;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 
-/** Field of Kafka's responses that tells a client how long its connection pauses (KIP-219). */
+/**
+ * Sets {@code throttle_time_ms}, the field of Kafka's responses that tells a client how long its
+ * connection pauses (KIP-219). It also says which requests are exempt, because a pause after them
+ * could end a group session or a sign-in.
+ */
 final class ThrottleTimes {
     /** After these a pause could end a session, or the sign-in. */
     private static final Set<ApiKeys> EXEMPT =

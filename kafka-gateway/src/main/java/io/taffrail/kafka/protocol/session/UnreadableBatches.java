@@ -8,7 +8,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Partitions in which consumers have recently stopped at a batch that is too large. Thread-safe.
+ * Remembers for five minutes the partitions in which Kafka's consumers have stopped at a batch that
+ * is too large for the gateway's heap, so that the cluster's health can report them. Thread-safe.
  */
 public final class UnreadableBatches {
     public static final String REMEDY =

@@ -12,8 +12,9 @@ import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 
 /**
- * InitProducerId: a new id for an idempotent producer, also if it has one. Clients raise their
- * epoch themselves.
+ * InitProducerId: gives an idempotent producer a new producer id, even if it already has one,
+ * because clients raise their epoch themselves. A request with a transactional id goes to {@code
+ * TransactionHandlers}.
  */
 public final class InitProducerIdHandler {
     private InitProducerIdHandler() {}

@@ -38,7 +38,10 @@ import org.apache.kafka.common.protocol.Errors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The requests of a transactional producer to its coordinator, which any gateway can be. */
+/**
+ * Handles the requests that a transactional Kafka producer sends to its transaction coordinator, by
+ * calling the cluster's TransactionService. Any gateway can act as that coordinator.
+ */
 public final class TransactionHandlers {
     private static final Logger LOG = LoggerFactory.getLogger(TransactionHandlers.class);
     private static final RateLimiter LOG_LINES = RateLimiter.create(1);

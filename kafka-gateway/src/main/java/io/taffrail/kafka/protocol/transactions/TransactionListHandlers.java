@@ -52,8 +52,9 @@ import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * ListTransactions, DescribeTransactions and DescribeProducers. A list that may lack an open
- * transaction fails, because Flink aborts only what it is shown.
+ * Handles ListTransactions, DescribeTransactions and DescribeProducers. If a list might lack an
+ * open transaction, the request fails instead, because Flink aborts only the transactions that it
+ * is shown.
  */
 public final class TransactionListHandlers {
     private static final String ONGOING = "Ongoing";
