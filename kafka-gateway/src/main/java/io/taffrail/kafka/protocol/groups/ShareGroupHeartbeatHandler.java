@@ -8,8 +8,8 @@ import org.apache.kafka.common.message.ShareGroupHeartbeatResponseData;
 import org.apache.kafka.common.protocol.Errors;
 
 /**
- * ShareGroupHeartbeat: a final refusal of share groups (KIP-932), advertised for the same reason as
- * {@link ConsumerGroupHeartbeatHandler}.
+ * ShareGroupHeartbeat: a final refusal of share groups (KIP-932). The request is advertised,
+ * because librdkafka otherwise waits forever and reports nothing.
  */
 public final class ShareGroupHeartbeatHandler {
     private ShareGroupHeartbeatHandler() {}
