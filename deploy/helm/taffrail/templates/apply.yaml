@@ -1,13 +1,14 @@
+{{- /* The image has a shell and taffrail, but no other program. */ -}}
 {{- define "taffrail.applyScript" }}
 set -- /etc/taffrail/{{ .file }}
 [ ! -e /etc/taffrail/previous.yaml ] || set -- "$@" --previous=/etc/taffrail/previous.yaml
 {{- if eq .file "apply.yaml" }}
 # A rollback changes no password, but brings back values that name the Secrets of ended ones.
-lists() { case "
-$(cat "/etc/taffrail/$1" 2>/dev/null)
-" in *"
-$2
-"*) ;; *) return 1 ;; esac; }
+lists() {
+  [ -e "/etc/taffrail/$1" ] || return 1
+  while read -r listed; do [ "$listed" != "$2" ] || return 0; done <"/etc/taffrail/$1"
+  return 1
+}
 while read -r entry; do
   if [ -n "$entry" ] && lists previous-secrets "$entry" && ! lists secrets-in-use "$entry"; then
     echo "A rollback has brought back $entry, whose password has ended. In users, name the present Secret or a new one"
@@ -27,7 +28,9 @@ taffrail cluster health --wait=2m --brokers={{ .root.Values.replicas }}
 taffrail apply "$@" --yes
 {{- else }}
 # The word agrees once, to these values: it changes with them, and when a successful Job has stored it.
-word=yes-$(cat /etc/taffrail/apply.yaml /etc/taffrail/used-consent 2>/dev/null | cksum | cut -d ' ' -f 1)
+used=0
+[ ! -e /etc/taffrail/used-consent ] || read -r used </etc/taffrail/used-consent
+word=yes-$((0x{{ .declared | sha256sum | trunc 8 }} + 0x$used))
 [ "$word" != {{ .root.Values.applyConsent | default "" | squote }} ] || set -- "$@" --yes
 taffrail apply "$@" || {
   code=$?
@@ -92,7 +95,7 @@ metadata:
     helm.sh/hook-weight: "1"
     helm.sh/hook-delete-policy: before-hook-creation
 data:
-  used-consent: {{ .Values.applyConsent | default "" | quote }}
+  used-consent: {{ .Values.applyConsent | default "" | sha256sum | trunc 8 | printf "%s\n" | quote }}
   previous-secrets: {{ quote $secrets }}
   previous.yaml: |
     {{- toYaml $access | nindent 4 }}
@@ -145,6 +148,6 @@ spec:
         {{- toYaml . | nindent 8 }}
       {{- end }}
     spec:
-      {{- include "taffrail.commandPod" (dict "root" $ "files" $name "optionalFiles" (list $previous $inUse) "passwords" .passwords "script" (include "taffrail.applyScript" (dict "root" $ "file" .file))) | nindent 6 }}
+      {{- include "taffrail.commandPod" (dict "root" $ "files" $name "optionalFiles" (list $previous $inUse) "passwords" .passwords "script" (include "taffrail.applyScript" (dict "root" $ "declared" (toYaml $file) "file" .file))) | nindent 6 }}
 {{- end }}
 {{- end }}

@@ -52,7 +52,8 @@ final class ApplyChartTest {
                         .get(0)
                         .getCommand()
                         .get(2);
-        String command = "taffrail() { " + taffrail + "; }\n";
+        // The image has no other program than the shell and taffrail.
+        String command = "PATH=" + folder + "\ntaffrail() { " + taffrail + "; }\n";
         Helm.Outcome outcome =
                 Helm.run(
                         List.of(
