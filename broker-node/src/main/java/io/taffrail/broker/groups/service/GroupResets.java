@@ -47,6 +47,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiFunction;
@@ -248,19 +249,48 @@ final class GroupResets {
         }
         return stored(request.getGroupId(), "", new TreeMap<>())
                 .exceptionallyCompose(GroupResets::noneIfUnknown)
-                .thenCompose(stored -> nextToRead(Maps.filterKeys(stored, targets::containsKey)))
-                .thenApply(next -> {
-                    if (movesOnlyForward(next, targets)) {
-                        throw StatusTranslator.toException(
-                                LogFailure.of(
-                                        LogError.INVALID_CONFIG,
-                                        "group %s has not reached that time, and a time never moves it forward. To skip the older records, stop its consumers, reset it to latest, and then to the time"
-                                                .formatted(request.getGroupId())));
-                    }
-                    next.forEach((partition, own) ->
-                            targets.merge(partition, own, GroupResets::earlier));
-                    return targets;
-                });
+                .thenApply(stored -> Maps.filterKeys(stored, targets::containsKey))
+                .thenCompose(stored ->
+                        nextToRead(stored)
+                                .thenApply(next ->
+                                        withoutSkips(request.getGroupId(), stored, next, targets)));
+    }
+
+    private static Map<PartitionId, Found> withoutSkips(
+            String groupId,
+            Map<PartitionId, GroupPartition> stored,
+            Map<PartitionId, Found> next,
+            Map<PartitionId, Found> targets) {
+        // A Kafka consumer may have started such a partition at its end, or not have reached it.
+        // So the time could skip unread records, and the log start could repeat the whole log.
+        Set<PartitionId> unplaced =
+                Maps.filterValues(
+                                stored,
+                                each -> !each.getPosition().hasPosition() && !each.getAddedLater())
+                        .keySet();
+        for (PartitionId partition : unplaced) {
+            Found start = next.remove(partition);
+            Found target = targets.get(partition);
+            if (unplaced.size() < stored.size() && !earlier(target, start).equals(target)) {
+                throw refusal(
+                        "group %s has no offset in partition %d of topic %s, so that time may skip unread records there. Reset the partitions without an offset on their own first"
+                                .formatted(
+                                        groupId,
+                                        partition.partition(),
+                                        stored.get(partition).getPosition().getTopic()));
+            }
+        }
+        if (movesOnlyForward(next, targets)) {
+            throw refusal(
+                    "group %s has not reached that time, and a time never moves it forward. To skip the older records, stop its consumers, reset it to latest, and then to the time"
+                            .formatted(groupId));
+        }
+        next.forEach((partition, own) -> targets.merge(partition, own, GroupResets::earlier));
+        return targets;
+    }
+
+    private static RuntimeException refusal(String message) {
+        return StatusTranslator.toException(LogFailure.of(LogError.INVALID_CONFIG, message));
     }
 
     private static CompletableFuture<Map<PartitionId, GroupPartition>> noneIfUnknown(
@@ -272,14 +302,13 @@ final class GroupResets {
                 : CompletableFuture.failedFuture(thrown);
     }
 
-    /**
-     * Returns where the group would read next. Without a position that is known only in a partition
-     * that was added later (G7): elsewhere a Kafka consumer may have started at the end.
-     */
+    /** Returns the group's positions, and the log start where it has none. */
     private CompletableFuture<Map<PartitionId, Found>> nextToRead(
             Map<PartitionId, GroupPartition> stored) {
         return findAll(
-                        byTopic(Maps.filterValues(stored, GroupPartition::getAddedLater)),
+                        byTopic(
+                                Maps.filterValues(
+                                        stored, each -> !each.getPosition().hasPosition())),
                         (topicId, partitions) ->
                                 offsets.find(topicId, partitions, GroupStart.EARLIEST))
                 .thenApply(next -> {

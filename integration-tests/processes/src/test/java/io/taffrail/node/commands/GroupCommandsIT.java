@@ -126,9 +126,14 @@ class GroupCommandsIT {
         assertThat(run("group reset lagging --by 1h")).containsPattern("lagging +1 +2 +0\n");
 
         run("group reset partly --topic lagging --partition 1 --to 3");
+        assertThat(failure("group reset partly " + between))
+                .contains("no offset in partition 0 of topic lagging", "on their own");
+        assertThat(run("group reset partly --dry-run --to 1h"))
+                .containsPattern("lagging +1 +3 +0\n");
+        run("group reset partly --topic lagging --partition 0 " + between);
+        run("group reset partly --topic lagging --partition 2 --to earliest");
         assertThat(run("group reset partly " + between))
-                .as("partitions without a commit")
-                .containsPattern("lagging +0 +0 +2\nlagging +1 +3 +2\nlagging +2 +0 +2\n");
+                .containsPattern("lagging +0 +2 +2\nlagging +1 +3 +2\nlagging +2 +0 +0\n");
         assertThat(run("group reset unborn --topic lagging --to 1ms"))
                 .containsPattern("lagging +0 +0 +2\n");
     }
