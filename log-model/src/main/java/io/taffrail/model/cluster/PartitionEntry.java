@@ -4,6 +4,7 @@ package io.taffrail.model.cluster;
 import static io.taffrail.model.Invariants.check;
 
 import io.taffrail.model.TopicId;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalInt;
@@ -182,10 +183,14 @@ public record PartitionEntry(
      * the preferred leader first.
      */
     public List<Integer> target() {
-        return replicas.stream()
-                .map(ReplicaEntry::brokerId)
-                .filter(brokerId -> !removing.contains(brokerId))
-                .toList();
+        // A stream would be slow here, because each placement calls this for every partition.
+        List<Integer> target = new ArrayList<>(replicas.size());
+        for (ReplicaEntry replica : replicas) {
+            if (!removing.contains(replica.brokerId())) {
+                target.add(replica.brokerId());
+            }
+        }
+        return List.copyOf(target);
     }
 
     public boolean isLedBy(int brokerId) {

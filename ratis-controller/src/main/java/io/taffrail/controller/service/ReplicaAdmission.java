@@ -119,6 +119,11 @@ final class ReplicaAdmission {
             return;
         }
         ControllerState state = proposer.state();
+        ReplicaCensus from = new ReplicaCensus(state.image());
+        if (command instanceof MetadataCommand.CreateTopic create
+                && fitsAnywhere(create, from, state)) {
+            return; // saves a trial of the decision, which visits every partition several times
+        }
         ControllerState result = after(state, command);
         if (command instanceof MetadataCommand.DecommissionBroker leaving) {
             result =
@@ -126,7 +131,6 @@ final class ReplicaAdmission {
                             result,
                             new MetadataCommand.DrainBroker(leaving.brokerId(), Integer.MAX_VALUE));
         }
-        ReplicaCensus from = new ReplicaCensus(state.image());
         ReplicaCensus to = new ReplicaCensus(result.image());
         requireMetadataRoom(from, to, nodeId, own);
         for (BrokerEntry broker : state.image().brokers()) {
@@ -143,6 +147,21 @@ final class ReplicaAdmission {
                         limits.isPresent() ? id : nodeId);
             }
         }
+    }
+
+    /** Returns whether a topic would fit even if every broker had a replica of each partition. */
+    private boolean fitsAnywhere(
+            MetadataCommand.CreateTopic topic, ReplicaCensus from, ControllerState state) {
+        long partitions = Math.max(topic.partitions(), topic.assignments().size());
+        long inCluster = from.inCluster() + partitions * state.image().brokers().size();
+        for (BrokerEntry broker : state.image().brokers()) {
+            ReplicaLimits limits = reported.of(broker.brokerId()).orElse(own);
+            if (inCluster > limits.cluster()
+                    || from.on(broker.brokerId()) + partitions > limits.broker()) {
+                return false;
+            }
+        }
+        return inCluster <= own.cluster();
     }
 
     private ControllerState after(ControllerState state, MetadataCommand command) {
