@@ -6,7 +6,6 @@ import io.taffrail.api.MetadataTranslator;
 import io.taffrail.api.internal.v1.ControllerCommand;
 import io.taffrail.api.internal.v1.MetadataDelta;
 import io.taffrail.controller.decide.ControllerState;
-import io.taffrail.controller.decide.Decision;
 import io.taffrail.controller.decide.History;
 import io.taffrail.controller.decide.RandomHistory;
 import io.taffrail.model.cluster.MetadataVersion;
@@ -126,7 +125,7 @@ public final class LogRecorder {
             var read = CommandCodec.decode(ByteBuffer.wrap(entry)).orElseThrow();
             MetadataDelta.Builder changes = MetadataDelta.newBuilder();
             try {
-                Decision decision = state.decide(read.command(), at, read.timeMs());
+                var decision = state.decide(read.command(), at, read.timeMs());
                 state = state.after(decision, at);
                 decision.changes()
                         .forEach(change -> changes.addChanges(MetadataTranslator.toProto(change)));
