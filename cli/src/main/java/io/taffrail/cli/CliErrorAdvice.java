@@ -76,7 +76,7 @@ final class CliErrorAdvice {
                     Optional.of("An administrator can allow it with 'taffrail acl add'");
             case DISK_FULL ->
                     Optional.of(
-                            "Free some space on the broker's disk, for example with 'taffrail topic trim', then try again");
+                            "Free some space on the broker's disk, for example with 'taffrail topic trim --skip-backup', then try again");
             case READ_FAILED ->
                     Optional.of(
                             "Check that broker's disk and its log, and for a tiered topic 'taffrail cluster health'");

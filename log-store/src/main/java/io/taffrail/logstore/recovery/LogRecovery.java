@@ -55,7 +55,8 @@ import java.util.stream.Stream;
  *
  * <ul>
  *   <li>If it ends with half an entry at offset 185, that is a torn tail, and it is truncated. Any
- *       later segments are deleted. A torn tail is the only thing that recovery truncates.
+ *       later segments are deleted. Recovery truncates only a torn tail, and segments after a gap
+ *       above everything that was forced.
  *   <li>If the entry at 150 is bad, it was once forced, so it is corrupt. Nothing is truncated, and
  *       the log rejects appends until it is repaired.
  *   <li>If it ends with a whole entry at 160, the records 160 to 169 are reported as lost.

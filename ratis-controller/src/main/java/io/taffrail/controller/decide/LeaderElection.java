@@ -30,8 +30,9 @@ import java.util.OptionalLong;
  *   <li>any available replica, if the topic's settings allow it
  * </ol>
  *
- * <p>The first two are clean: every member has all committed records (I5), so the election need not
- * compare logs. The others may lose records, and their {@link Winner} says why.
+ * <p>The first two are clean: every member has all committed records (I5), except as I10 allows, so
+ * the election need not compare logs. The others may lose records, and their {@link Winner} says
+ * why.
  */
 final class LeaderElection {
     /**

@@ -25,8 +25,9 @@ import java.util.OptionalLong;
  * G19). A member must name the present grant of the partition, which fences a former owner. A
  * client outside the group may commit only partitions without an owner.
  *
- * <p>Commits can overtake each other, so only a later position replaces the stored one. The leader
- * epoch is compared before the offset. If offset 900 of epoch 4 is stored:
+ * <p>Commits can overtake each other, so only a later position replaces the stored one, unless the
+ * commit allows a rewind. The leader epoch is compared before the offset. If offset 900 of epoch 4
+ * is stored:
  *
  * <ul>
  *   <li>Offset 850 of epoch 4 succeeds and changes nothing. It was delayed.

@@ -243,6 +243,6 @@ public final class TierHealth {
                                 "broker %d has found missing or damaged objects in the store"
                                         .formatted(brokerId),
                                 first
-                                        + ". 'taffrail tier verify' shows all such offsets. Put the objects back from a copy of the store. If there is none, move the readers past these offsets with 'taffrail group reset': all other records stay readable. A queue needs 'taffrail topic trim --partition', which also deletes all older records"));
+                                        + ". 'taffrail tier verify' shows all such offsets. Put the objects back from a copy of the store. If there is none, move the readers past these offsets with 'taffrail group reset': all other records stay readable. A queue needs 'taffrail topic trim --skip-backup --partition', which also deletes all older records"));
     }
 }
