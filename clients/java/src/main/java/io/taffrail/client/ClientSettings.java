@@ -9,6 +9,7 @@ import java.util.Locale;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.regex.Pattern;
 
 /**
@@ -101,128 +102,71 @@ public record ClientSettings(
     }
 
     public ClientSettings withClientId(String value) {
-        return new ClientSettings(
-                bootstrap,
-                value,
-                connectTimeout,
-                requestTimeout,
-                keepAlive,
-                credentials,
-                clusterId,
-                waitForBroker,
-                exitTimeout,
-                rack);
+        return with(draft -> draft.clientId = value);
     }
 
     public ClientSettings withConnectTimeout(Duration value) {
-        return new ClientSettings(
-                bootstrap,
-                clientId,
-                value,
-                requestTimeout,
-                keepAlive,
-                credentials,
-                clusterId,
-                waitForBroker,
-                exitTimeout,
-                rack);
+        return with(draft -> draft.connectTimeout = value);
     }
 
     public ClientSettings withRequestTimeout(Duration value) {
-        return new ClientSettings(
-                bootstrap,
-                clientId,
-                connectTimeout,
-                value,
-                keepAlive,
-                credentials,
-                clusterId,
-                waitForBroker,
-                exitTimeout,
-                rack);
+        return with(draft -> draft.requestTimeout = value);
     }
 
     public ClientSettings withKeepAlive(Duration value) {
-        return new ClientSettings(
-                bootstrap,
-                clientId,
-                connectTimeout,
-                requestTimeout,
-                value,
-                credentials,
-                clusterId,
-                waitForBroker,
-                exitTimeout,
-                rack);
+        return with(draft -> draft.keepAlive = value);
     }
 
     public ClientSettings withCredentials(Credentials value) {
-        return new ClientSettings(
-                bootstrap,
-                clientId,
-                connectTimeout,
-                requestTimeout,
-                keepAlive,
-                value,
-                clusterId,
-                waitForBroker,
-                exitTimeout,
-                rack);
+        return with(draft -> draft.credentials = value);
     }
 
     public ClientSettings withClusterId(String value) {
-        return new ClientSettings(
-                bootstrap,
-                clientId,
-                connectTimeout,
-                requestTimeout,
-                keepAlive,
-                credentials,
-                Optional.of(value),
-                waitForBroker,
-                exitTimeout,
-                rack);
+        return with(draft -> draft.clusterId = Optional.of(value));
     }
 
     public ClientSettings withWaitForBroker(boolean value) {
-        return new ClientSettings(
-                bootstrap,
-                clientId,
-                connectTimeout,
-                requestTimeout,
-                keepAlive,
-                credentials,
-                clusterId,
-                value,
-                exitTimeout,
-                rack);
+        return with(draft -> draft.waitForBroker = value);
     }
 
     public ClientSettings withExitTimeout(Duration value) {
-        return new ClientSettings(
-                bootstrap,
-                clientId,
-                connectTimeout,
-                requestTimeout,
-                keepAlive,
-                credentials,
-                clusterId,
-                waitForBroker,
-                value,
-                rack);
+        return with(draft -> draft.exitTimeout = value);
     }
 
     public ClientSettings withRack(String value) {
-        return new ClientSettings(
-                bootstrap,
-                clientId,
-                connectTimeout,
-                requestTimeout,
-                keepAlive,
-                credentials,
-                clusterId,
-                waitForBroker,
-                exitTimeout,
-                value);
+        return with(draft -> draft.rack = value);
+    }
+
+    private ClientSettings with(Consumer<Draft> change) {
+        Draft draft = new Draft();
+        change.accept(draft);
+        return draft.settings();
+    }
+
+    /** Mutable copy of the settings, used to change one of them. */
+    private final class Draft {
+        private String clientId = clientId();
+        private Duration connectTimeout = connectTimeout();
+        private Duration requestTimeout = requestTimeout();
+        private Duration keepAlive = keepAlive();
+        private Credentials credentials = credentials();
+        private Optional<String> clusterId = clusterId();
+        private boolean waitForBroker = waitForBroker();
+        private Duration exitTimeout = exitTimeout();
+        private String rack = rack();
+
+        ClientSettings settings() {
+            return new ClientSettings(
+                    bootstrap,
+                    clientId,
+                    connectTimeout,
+                    requestTimeout,
+                    keepAlive,
+                    credentials,
+                    clusterId,
+                    waitForBroker,
+                    exitTimeout,
+                    rack);
+        }
     }
 }
