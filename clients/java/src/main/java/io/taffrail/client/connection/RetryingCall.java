@@ -101,12 +101,6 @@ public final class RetryingCall<Q, A> {
         return call.start(connection.door());
     }
 
-    /** Sends a request that must not be processed twice. */
-    public static <Q, A> CompletableFuture<A> write(
-            ClusterConnection connection, MethodDescriptor<Q, A> method, Q question, String what) {
-        return ask(connection, method, question, false, what);
-    }
-
     /**
      * Sends a request.
      *

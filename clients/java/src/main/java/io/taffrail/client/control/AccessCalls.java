@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import static io.taffrail.client.control.ProtoFields.optional;
+
 import io.taffrail.api.AccessTranslator;
 import io.taffrail.api.UserTranslator;
 import io.taffrail.api.v1.AdminServiceGrpc;
@@ -14,8 +16,6 @@ import io.taffrail.api.v1.DescribeCallerResponse;
 import io.taffrail.client.admin.AccessCheck;
 import io.taffrail.client.admin.Caller;
 import io.taffrail.client.admin.UserDescription;
-import io.taffrail.client.connection.ClusterConnection;
-import io.taffrail.client.connection.RetryingCall;
 import io.taffrail.model.access.AccessChange;
 import io.taffrail.model.access.AccessPolicy;
 import io.taffrail.model.access.AccessRule;
@@ -25,39 +25,32 @@ import io.taffrail.model.access.ScramSalt;
 import io.taffrail.model.access.ScramVariant;
 import java.util.List;
 import java.util.Map;
-import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Collectors;
 
 /** Admin calls for access rules, quotas and users. */
 public final class AccessCalls {
-    private final ClusterConnection connection;
+    private final AdminRpc rpc;
 
-    AccessCalls(ClusterConnection connection) {
-        this.connection = connection;
+    AccessCalls(AdminRpc rpc) {
+        this.rpc = rpc;
     }
 
     public CompletableFuture<AdminReply<Boolean>> alter(AccessChange change) {
-        return RetryingCall.read( // a repetition has no effect
-                        connection,
-                        AdminServiceGrpc.getAlterAccessMethod(),
-                        AccessTranslator.toProto(change),
-                        failureOf(change))
+        return send(change, false)
                 .thenApply(answer -> new AdminReply<>(answer, answer.getChanged()));
-    }
-
-    private static String failureOf(AccessChange change) {
-        return change.users().isEmpty() ? "cannot change rules or quotas" : "cannot change users";
     }
 
     /** Fails and answers as {@link #alter} would, but changes nothing. */
     public CompletableFuture<Boolean> validate(AccessChange change) {
-        return RetryingCall.read(
-                        connection,
-                        AdminServiceGrpc.getAlterAccessMethod(),
-                        AccessTranslator.toProto(change).toBuilder().setValidateOnly(true).build(),
-                        failureOf(change))
-                .thenApply(AlterAccessResponse::getChanged);
+        return send(change, true).thenApply(AlterAccessResponse::getChanged);
+    }
+
+    private CompletableFuture<AlterAccessResponse> send(AccessChange change, boolean validateOnly) {
+        return rpc.read( // a repetition has no effect
+                AdminServiceGrpc.getAlterAccessMethod(),
+                AccessTranslator.toProto(change).toBuilder().setValidateOnly(validateOnly).build(),
+                change.users().isEmpty() ? "cannot change rules or quotas" : "cannot change users");
     }
 
     CompletableFuture<AccessPolicy> describe() {
@@ -112,8 +105,7 @@ public final class AccessCalls {
     }
 
     private CompletableFuture<DescribeAccessResponse> ask(DescribeAccessRequest request) {
-        return RetryingCall.read(
-                connection,
+        return rpc.read(
                 AdminServiceGrpc.getDescribeAccessMethod(),
                 request,
                 "cannot list rules and quotas");
@@ -128,8 +120,7 @@ public final class AccessCalls {
                         .setResourceKind(AccessTranslator.toProto(permission.kind()))
                         .setResourceName(permission.name())
                         .build();
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         AdminServiceGrpc.getCheckAccessMethod(),
                         request,
                         "cannot check the permission")
@@ -137,8 +128,7 @@ public final class AccessCalls {
     }
 
     public CompletableFuture<AdminReply<Caller>> caller() {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         AdminServiceGrpc.getDescribeCallerMethod(),
                         DescribeCallerRequest.getDefaultInstance(),
                         "cannot describe the caller")
@@ -156,9 +146,7 @@ public final class AccessCalls {
     private static AccessCheck checked(CheckAccessResponse answer) {
         return new AccessCheck(
                 answer.getAllowed(),
-                answer.hasRule()
-                        ? Optional.of(AccessTranslator.toModel(answer.getRule()))
-                        : Optional.empty(),
+                optional(answer.hasRule(), () -> AccessTranslator.toModel(answer.getRule())),
                 answer.getEnforced());
     }
 }

@@ -6,6 +6,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.BiFunction;
 import java.util.function.Function;
 import java.util.stream.Collectors;
 
@@ -14,15 +15,7 @@ import java.util.stream.Collectors;
  * command line can print the message as JSON. If the answer had several pages, the message has the
  * contents of all. Immutable.
  */
-public final class AdminReply<T> {
-    private final Message message;
-    private final T value;
-
-    AdminReply(Message message, T value) {
-        this.message = message;
-        this.value = value;
-    }
-
+public record AdminReply<T>(Message message, T value) {
     static <M extends Message, T> AdminReply<T> of(M message, Function<M, T> reader) {
         return new AdminReply<>(message, reader.apply(message));
     }
@@ -32,12 +25,15 @@ public final class AdminReply<T> {
         return messages.stream().map(message -> of(message, reader)).toList();
     }
 
-    public Message message() {
-        return message;
-    }
-
-    public T value() {
-        return value;
+    /** Reads results that have the order of the keys in their request. */
+    static <K, M extends Message, T> Map<K, AdminReply<T>> byKey(
+            List<K> keys, List<M> results, BiFunction<K, M, T> reader) {
+        Map<K, AdminReply<T>> replies = new LinkedHashMap<>();
+        for (int n = 0; n < Math.min(keys.size(), results.size()); n++) {
+            K key = keys.get(n);
+            replies.put(key, of(results.get(n), result -> reader.apply(key, result)));
+        }
+        return replies;
     }
 
     /** Returns the values in their order, in a list that the caller may change. */

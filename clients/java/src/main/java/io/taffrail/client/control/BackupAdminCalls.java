@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import static io.taffrail.client.control.ProtoFields.optional;
+
 import io.taffrail.api.HealthKind;
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.BackupStatus;
@@ -12,8 +14,6 @@ import io.taffrail.api.v1.ListRecoveryPointsRequest;
 import io.taffrail.api.v1.RestoreClusterRequest;
 import io.taffrail.api.v1.RestoreClusterResponse;
 import io.taffrail.api.v1.TopicOfPoint;
-import io.taffrail.client.connection.ClusterConnection;
-import io.taffrail.client.connection.RetryingCall;
 import io.taffrail.model.TopicId;
 import java.time.Instant;
 import java.util.List;
@@ -26,7 +26,7 @@ import java.util.stream.IntStream;
  * Thread-safe.
  */
 public final class BackupAdminCalls {
-    private final ClusterConnection connection;
+    private final AdminRpc rpc;
 
     /**
      * State of the cluster's backups.
@@ -63,14 +63,13 @@ public final class BackupAdminCalls {
         }
     }
 
-    BackupAdminCalls(ClusterConnection connection) {
-        this.connection = connection;
+    BackupAdminCalls(AdminRpc rpc) {
+        this.rpc = rpc;
     }
 
     /** Completes with the points of all clusters in the store, the newest first. */
     public CompletableFuture<List<RecoveryPoint>> list() {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         AdminServiceGrpc.getListRecoveryPointsMethod(),
                         ListRecoveryPointsRequest.getDefaultInstance(),
                         "cannot list the recovery points")
@@ -92,8 +91,7 @@ public final class BackupAdminCalls {
     }
 
     public CompletableFuture<RecoveryPoint> create(boolean full, boolean newStore) {
-        return RetryingCall.write(
-                        connection,
+        return rpc.write(
                         AdminServiceGrpc.getCreateRecoveryPointMethod(),
                         CreateRecoveryPointRequest.newBuilder()
                                 .setFull(full)
@@ -113,8 +111,7 @@ public final class BackupAdminCalls {
             TopicId topicId, Optional<RecoveryPoint> point, Optional<String> deletedTier) {}
 
     public CompletableFuture<Deleted> deleteTopic(String topic, boolean skipBackup) {
-        return RetryingCall.write(
-                        connection,
+        return rpc.write(
                         AdminServiceGrpc.getDeleteTopicMethod(),
                         DeleteTopicRequest.newBuilder()
                                 .setTopic(topic)
@@ -124,9 +121,9 @@ public final class BackupAdminCalls {
                 .thenApply(answer ->
                         new Deleted(
                                 TopicId.parse(answer.getTopicId()),
-                                answer.hasRecoveryPoint()
-                                        ? Optional.of(pointOf(answer.getRecoveryPoint(), ""))
-                                        : Optional.empty(),
+                                optional(
+                                        answer.hasRecoveryPoint(),
+                                        () -> pointOf(answer.getRecoveryPoint(), "")),
                                 Optional.of(answer.getDeletedTierId())
                                         .filter(id -> !id.isEmpty())));
     }
@@ -142,8 +139,7 @@ public final class BackupAdminCalls {
         before.ifPresentOrElse(
                 time -> request.getBeforeBuilder().setSeconds(time.getEpochSecond()),
                 () -> request.setAll(true));
-        return RetryingCall.write(
-                        connection,
+        return rpc.write(
                         AdminServiceGrpc.getDeleteRecoveryPointsMethod(),
                         request.build(),
                         "cannot delete the recovery points")
@@ -192,17 +188,11 @@ public final class BackupAdminCalls {
     /** Retries the restore of a cluster like a read, because a second call continues it. */
     private CompletableFuture<AdminReply<ClusterRestore.Plan>> send(RestoreClusterRequest request) {
         boolean isRepeatable = request.getValidateOnly() || request.getTopic().isEmpty();
-        return (isRepeatable
-                        ? RetryingCall.read(
-                                connection,
-                                AdminServiceGrpc.getRestoreClusterMethod(),
-                                request,
-                                "cannot restore")
-                        : RetryingCall.write(
-                                connection,
-                                AdminServiceGrpc.getRestoreClusterMethod(),
-                                request,
-                                "cannot restore"))
+        return rpc.ask(
+                        AdminServiceGrpc.getRestoreClusterMethod(),
+                        request,
+                        isRepeatable,
+                        "cannot restore")
                 .thenApply(answer -> AdminReply.of(answer, BackupAdminCalls::planOf));
     }
 
@@ -234,8 +224,7 @@ public final class BackupAdminCalls {
     }
 
     public CompletableFuture<State> state(boolean withProblems) {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         AdminServiceGrpc.getDescribeClusterMethod(),
                         DescribeClusterRequest.newBuilder().setIncludeVerdict(withProblems).build(),
                         "cannot describe the cluster")

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import static io.taffrail.client.control.ProtoFields.optional;
+import static io.taffrail.client.control.ProtoFields.optionalLong;
+
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.DecommissionBrokerRequest;
 import io.taffrail.api.v1.DecommissionBrokerResponse;
@@ -9,18 +12,15 @@ import io.taffrail.api.v1.ReplaceDiskResponse;
 import io.taffrail.api.v1.UnregisterBrokerRequest;
 import io.taffrail.client.admin.DecommissionStatus;
 import io.taffrail.client.admin.LostDisk;
-import io.taffrail.client.connection.ClusterConnection;
-import io.taffrail.client.connection.RetryingCall;
-import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /** Makes the admin calls that decommission a broker, unregister it, or declare its disk lost. */
 public final class BrokerRemovalCalls {
-    private final ClusterConnection connection;
+    private final AdminRpc rpc;
 
-    BrokerRemovalCalls(ClusterConnection connection) {
-        this.connection = connection;
+    BrokerRemovalCalls(AdminRpc rpc) {
+        this.rpc = rpc;
     }
 
     public CompletableFuture<AdminReply<DecommissionStatus>> decommission(
@@ -52,8 +52,7 @@ public final class BrokerRemovalCalls {
 
     private CompletableFuture<AdminReply<DecommissionStatus>> decommission(
             DecommissionBrokerRequest request, String what) {
-        return RetryingCall.read(
-                        connection, AdminServiceGrpc.getDecommissionBrokerMethod(), request, what)
+        return rpc.read(AdminServiceGrpc.getDecommissionBrokerMethod(), request, what)
                 .thenApply(answer -> AdminReply.of(answer, BrokerRemovalCalls::status));
     }
 
@@ -61,20 +60,15 @@ public final class BrokerRemovalCalls {
         return new DecommissionStatus(
                 ClusterDescriptionTranslator.summary(answer.getBroker()),
                 answer.getRemainingReplicaCount(),
-                answer.hasRemainingBytes()
-                        ? OptionalLong.of(answer.getRemainingBytes())
-                        : OptionalLong.empty(),
+                optionalLong(answer.hasRemainingBytes(), answer.getRemainingBytes()),
                 answer.getStuckPartitionsList().stream()
                         .map(PartitionRefTranslator::partition)
                         .toList(),
-                answer.hasDiskShortage()
-                        ? Optional.of(answer.getDiskShortage())
-                        : Optional.empty());
+                optional(answer.hasDiskShortage(), answer::getDiskShortage));
     }
 
     CompletableFuture<Void> unregister(int brokerId) {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         AdminServiceGrpc.getUnregisterBrokerMethod(),
                         UnregisterBrokerRequest.newBuilder().setBrokerId(brokerId).build(),
                         "cannot unregister broker " + brokerId)
@@ -82,8 +76,7 @@ public final class BrokerRemovalCalls {
     }
 
     public CompletableFuture<AdminReply<LostDisk>> replaceDisk(int brokerId) {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         AdminServiceGrpc.getReplaceDiskMethod(),
                         ReplaceDiskRequest.newBuilder().setNodeId(brokerId).build(),
                         "cannot replace the disk of broker " + brokerId)

@@ -13,18 +13,16 @@ import io.taffrail.client.admin.ClusterUpdate;
 import io.taffrail.client.admin.ClusterWatch;
 import io.taffrail.client.admin.HealthVerdict;
 import io.taffrail.client.admin.QuorumDescription;
-import io.taffrail.client.connection.ClusterConnection;
-import io.taffrail.client.connection.RetryingCall;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 
 /** Admin calls that describe the cluster, its brokers and its controllers. */
 public final class ClusterCalls {
-    private final ClusterConnection connection;
+    private final AdminRpc rpc;
 
-    ClusterCalls(ClusterConnection connection) {
-        this.connection = connection;
+    ClusterCalls(AdminRpc rpc) {
+        this.rpc = rpc;
     }
 
     public CompletableFuture<AdminReply<ClusterDescription>> describe() {
@@ -33,13 +31,12 @@ public final class ClusterCalls {
     }
 
     private CompletableFuture<DescribeClusterResponse> describe(boolean withVerdict) {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         AdminServiceGrpc.getDescribeClusterMethod(),
                         DescribeClusterRequest.newBuilder().setIncludeVerdict(withVerdict).build(),
                         "cannot describe the cluster")
                 .thenApply(answer -> {
-                    connection.learnBrokers(ClusterDescriptionTranslator.addresses(answer));
+                    rpc.connection().learnBrokers(ClusterDescriptionTranslator.addresses(answer));
                     return answer;
                 });
     }
@@ -53,8 +50,7 @@ public final class ClusterCalls {
     }
 
     public CompletableFuture<List<AdminReply<BrokerSetting>>> settings(int brokerId) {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         AdminServiceGrpc.getDescribeBrokerMethod(),
                         DescribeBrokerRequest.newBuilder()
                                 .setBrokerId(brokerId)
@@ -68,8 +64,7 @@ public final class ClusterCalls {
     }
 
     public CompletableFuture<AdminReply<QuorumDescription>> describeQuorum() {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         AdminServiceGrpc.getDescribeQuorumMethod(),
                         DescribeQuorumRequest.getDefaultInstance(),
                         "cannot describe the quorum")
@@ -77,8 +72,7 @@ public final class ClusterCalls {
     }
 
     public CompletableFuture<AdminReply<BrokerDescription>> describeBroker(int brokerId) {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         AdminServiceGrpc.getDescribeBrokerMethod(),
                         DescribeBrokerRequest.newBuilder().setBrokerId(brokerId).build(),
                         "cannot describe broker " + brokerId)
@@ -87,6 +81,6 @@ public final class ClusterCalls {
     }
 
     public ClusterWatch watch(Consumer<AdminReply<ClusterUpdate>> listener) {
-        return new WatchedCluster(connection, listener);
+        return new WatchedCluster(rpc.connection(), listener);
     }
 }

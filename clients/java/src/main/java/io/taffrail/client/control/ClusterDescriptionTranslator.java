@@ -1,6 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import static io.taffrail.client.control.ProtoFields.duration;
+import static io.taffrail.client.control.ProtoFields.instant;
+import static io.taffrail.client.control.ProtoFields.optional;
+import static io.taffrail.client.control.ProtoFields.optionalInt;
+import static io.taffrail.client.control.ProtoFields.optionalLong;
+
 import io.taffrail.api.v1.BackupStatus;
 import io.taffrail.api.v1.DescribeClusterResponse;
 import io.taffrail.api.v1.DescribeQuorumResponse;
@@ -23,8 +29,6 @@ import io.taffrail.model.cluster.MetadataVersion;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
 
 /**
  * Translates protobuf messages about the cluster, its brokers and its controllers to the public
@@ -37,9 +41,7 @@ final class ClusterDescriptionTranslator {
         return new ClusterDescription(
                 cluster.getClusterId(),
                 version(cluster.getVersion()),
-                cluster.hasActiveControllerId()
-                        ? OptionalInt.of(cluster.getActiveControllerId())
-                        : OptionalInt.empty(),
+                optionalInt(cluster.hasActiveControllerId(), cluster.getActiveControllerId()),
                 cluster.getControllerIdsList(),
                 cluster.getFeatureLevel(),
                 cluster.getMaxFeatureLevel(),
@@ -124,7 +126,6 @@ final class ClusterDescriptionTranslator {
     }
 
     static BrokerDescription broker(io.taffrail.api.v1.BrokerDescription broker) {
-        var registered = broker.getRegisterTime();
         return new BrokerDescription(
                 summary(broker.getSummary()),
                 broker.getEndpointsList().stream()
@@ -136,13 +137,11 @@ final class ClusterDescriptionTranslator {
                 broker.getMinFeatureLevel(),
                 broker.getMaxFeatureLevel(),
                 broker.getSoftwareVersion(),
-                Instant.ofEpochSecond(registered.getSeconds(), registered.getNanos()),
+                instant(broker.getRegisterTime()),
                 broker.getController(),
                 broker.getReplicaCount(),
                 broker.getLeaderCount(),
-                broker.hasAppliedVersion()
-                        ? Optional.of(version(broker.getAppliedVersion()))
-                        : Optional.empty());
+                optional(broker.hasAppliedVersion(), () -> version(broker.getAppliedVersion())));
     }
 
     private static BrokerEndpoint endpoint(io.taffrail.api.v1.BrokerEndpoint endpoint) {
@@ -187,9 +186,7 @@ final class ClusterDescriptionTranslator {
                 quorum.getLastLogIndex(),
                 quorum.getCommitIndex(),
                 quorum.getAppliedIndex(),
-                quorum.hasSnapshotIndex()
-                        ? OptionalLong.of(quorum.getSnapshotIndex())
-                        : OptionalLong.empty(),
+                optionalLong(quorum.hasSnapshotIndex(), quorum.getSnapshotIndex()),
                 quorum.getPeersList().stream().map(ClusterDescriptionTranslator::peer).toList(),
                 quorum.getSharedNodeIdsList().stream()
                         .map(ClusterDescriptionTranslator::shared)
@@ -203,7 +200,7 @@ final class ClusterDescriptionTranslator {
                 shared.getNodeId(),
                 shared.getApiAddress(),
                 shared.getOtherApiAddress(),
-                TopicDescriptionTranslator.duration(shared.getSinceNoticed()));
+                duration(shared.getSinceNoticed()));
     }
 
     static QuorumPeer peer(io.taffrail.api.v1.QuorumPeer peer) {
@@ -222,10 +219,7 @@ final class ClusterDescriptionTranslator {
                 peer.getApiAddress(),
                 peer.getMatchIndex(),
                 peer.getLagEntries(),
-                peer.hasSinceLastContact()
-                        ? Optional.of(
-                                TopicDescriptionTranslator.duration(peer.getSinceLastContact()))
-                        : Optional.empty());
+                optional(peer.hasSinceLastContact(), () -> duration(peer.getSinceLastContact())));
     }
 
     static ClusterEvent event(io.taffrail.api.v1.ClusterEvent event) {
@@ -254,9 +248,7 @@ final class ClusterDescriptionTranslator {
 
     private static ClusterEvent controller(io.taffrail.api.v1.ControllerEvent event) {
         return new ClusterEvent.ControllerChanged(
-                event.hasActiveControllerId()
-                        ? OptionalInt.of(event.getActiveControllerId())
-                        : OptionalInt.empty(),
+                optionalInt(event.hasActiveControllerId(), event.getActiveControllerId()),
                 event.getTerm());
     }
 }

@@ -13,18 +13,16 @@ import io.taffrail.client.admin.ControllerRef;
 import io.taffrail.client.admin.FinalizedLevel;
 import io.taffrail.client.admin.NewController;
 import io.taffrail.client.admin.QuorumPeer;
-import io.taffrail.client.connection.ClusterConnection;
-import io.taffrail.client.connection.RetryingCall;
 import java.util.List;
 import java.util.OptionalInt;
 import java.util.concurrent.CompletableFuture;
 
 /** Admin calls about the controllers' Raft group and the cluster's feature level. */
 public final class ControllerCalls {
-    private final ClusterConnection connection;
+    private final AdminRpc rpc;
 
-    ControllerCalls(ClusterConnection connection) {
-        this.connection = connection;
+    ControllerCalls(AdminRpc rpc) {
+        this.rpc = rpc;
     }
 
     public CompletableFuture<List<AdminReply<QuorumPeer>>> add(NewController controller) {
@@ -35,8 +33,7 @@ public final class ControllerCalls {
                         .setRaftAddress(controller.raftAddress())
                         .setApiAddress(controller.apiAddress());
         controller.replaces().ifPresent(replaced -> request.setReplaces(message(replaced)));
-        return RetryingCall.write(
-                        connection,
+        return rpc.write(
                         AdminServiceGrpc.getAddControllerMethod(),
                         request.build(),
                         "cannot add controller " + controller.controller().nodeId())
@@ -45,8 +42,7 @@ public final class ControllerCalls {
     }
 
     public CompletableFuture<List<AdminReply<QuorumPeer>>> remove(ControllerRef controller) {
-        return RetryingCall.write(
-                        connection,
+        return rpc.write(
                         AdminServiceGrpc.getRemoveControllerMethod(),
                         RemoveControllerRequest.newBuilder()
                                 .setController(message(controller))
@@ -60,8 +56,7 @@ public final class ControllerCalls {
         TransferControllerLeadershipRequest.Builder request =
                 TransferControllerLeadershipRequest.newBuilder();
         nodeId.ifPresent(request::setNodeId);
-        return RetryingCall.write(
-                        connection,
+        return rpc.write(
                         AdminServiceGrpc.getTransferControllerLeadershipMethod(),
                         request.build(),
                         "cannot transfer the controllers' leadership")
@@ -73,8 +68,7 @@ public final class ControllerCalls {
 
     public CompletableFuture<AdminReply<FinalizedLevel>> finalizeFeatureLevel(
             boolean validateOnly) {
-        return RetryingCall.read( // a repetition has no effect
-                        connection,
+        return rpc.read( // a repetition has no effect
                         AdminServiceGrpc.getFinalizeFeatureLevelMethod(),
                         FinalizeFeatureLevelRequest.newBuilder()
                                 .setValidateOnly(validateOnly)

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import static io.taffrail.client.control.ProtoFields.duration;
+import static io.taffrail.client.control.ProtoFields.instant;
+import static io.taffrail.client.control.ProtoFields.joined;
+import static io.taffrail.client.control.ProtoFields.optional;
+import static io.taffrail.client.control.ProtoFields.optionalLong;
+
 import io.taffrail.api.PositionTranslator;
-import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.DeleteGroupOffsetsRequest;
 import io.taffrail.api.v1.DeleteGroupRequest;
 import io.taffrail.api.v1.DescribeGroupRequest;
@@ -12,12 +17,9 @@ import io.taffrail.api.v1.GroupPosition;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.api.v1.ListGroupsRequest;
 import io.taffrail.api.v1.ListGroupsResponse;
-import io.taffrail.api.v1.Position;
 import io.taffrail.api.v1.ResetGroupOffsetsRequest;
 import io.taffrail.api.v1.ResetResult;
-import io.taffrail.api.v1.StartPosition;
 import io.taffrail.client.PartitionRef;
-import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.GroupDescription;
 import io.taffrail.client.admin.GroupKind;
@@ -28,15 +30,9 @@ import io.taffrail.client.admin.GroupReset;
 import io.taffrail.client.admin.GroupState;
 import io.taffrail.client.admin.GroupSummary;
 import io.taffrail.client.admin.ResetPosition;
-import io.taffrail.client.connection.ClusterConnection;
-import io.taffrail.client.connection.RetryingCall;
-import io.taffrail.client.connection.RpcFailure;
+import io.taffrail.client.connection.StartFromTranslator;
 import io.taffrail.model.LogError;
-import java.time.Duration;
-import java.time.Instant;
 import java.util.List;
-import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 
@@ -44,17 +40,14 @@ import java.util.concurrent.TimeUnit;
 public final class GroupCalls {
     private static final int LARGEST_PAGE = 5_000;
 
-    private final ClusterConnection connection;
+    private final AdminRpc rpc;
 
-    GroupCalls(ClusterConnection connection) {
-        this.connection = connection;
+    GroupCalls(AdminRpc rpc) {
+        this.rpc = rpc;
     }
 
     public CompletableFuture<List<AdminReply<GroupSummary>>> list(String prefix) {
-        return list(ListGroupsRequest.newBuilder()
-                        .setGroupIdPrefix(prefix)
-                        .setPageSize(LARGEST_PAGE)
-                        .build())
+        return list(ListGroupsRequest.newBuilder().setGroupIdPrefix(prefix))
                 .thenApply(groups -> AdminReply.each(groups, GroupCalls::summary));
     }
 
@@ -63,24 +56,19 @@ public final class GroupCalls {
         return list(ListGroupsRequest.newBuilder()
                         .setGroupIdPrefix(prefix)
                         .setTopic(topic)
-                        .setIncludeLag(true)
-                        .setPageSize(LARGEST_PAGE)
-                        .build())
+                        .setIncludeLag(true))
                 .thenApply(groups -> AdminReply.each(groups, GroupCalls::lag));
     }
 
     private CompletableFuture<List<io.taffrail.api.v1.GroupSummary>> list(
-            ListGroupsRequest request) {
-        return AdminPagination.all(
-                        token ->
-                                RetryingCall.read(
-                                        connection,
-                                        GroupServiceGrpc.getListGroupsMethod(),
-                                        request.toBuilder().setPageToken(token).build(),
-                                        "cannot list consumer groups"),
-                        ListGroupsResponse::getNextPageToken)
-                .thenApply(pages ->
-                        AdminPagination.join(pages, page -> filtered(page, request.getTopic())));
+            ListGroupsRequest.Builder request) {
+        request.setPageSize(LARGEST_PAGE);
+        return rpc.readPages(
+                        GroupServiceGrpc.getListGroupsMethod(),
+                        token -> request.setPageToken(token).build(),
+                        ListGroupsResponse::getNextPageToken,
+                        "cannot list consumer groups")
+                .thenApply(pages -> joined(pages, page -> filtered(page, request.getTopic())));
     }
 
     private static List<io.taffrail.api.v1.GroupSummary> filtered(
@@ -93,7 +81,7 @@ public final class GroupCalls {
         return new GroupLag(
                 summary(group),
                 group.getLag().getLagRecords(),
-                TopicDescriptionTranslator.duration(group.getLag().getLagTime()),
+                duration(group.getLag().getLagTime()),
                 group.getLag().getPartitionCount(),
                 group.getLag().getUnknownPartitionCount());
     }
@@ -122,17 +110,12 @@ public final class GroupCalls {
     }
 
     public CompletableFuture<AdminReply<GroupDescription>> describe(String groupId) {
-        return AdminPagination.all(
-                        token ->
-                                RetryingCall.read(
-                                        connection,
-                                        GroupServiceGrpc.getDescribeGroupMethod(),
-                                        DescribeGroupRequest.newBuilder()
-                                                .setGroupId(groupId)
-                                                .setPageToken(token)
-                                                .build(),
-                                        "cannot describe consumer group '" + groupId + "'"),
-                        DescribeGroupResponse::getNextPageToken)
+        var request = DescribeGroupRequest.newBuilder().setGroupId(groupId);
+        return rpc.readPages(
+                        GroupServiceGrpc.getDescribeGroupMethod(),
+                        token -> request.setPageToken(token).build(),
+                        DescribeGroupResponse::getNextPageToken,
+                        "cannot describe consumer group '" + groupId + "'")
                 .thenApply(pages -> AdminReply.of(merged(pages), GroupCalls::description));
     }
 
@@ -166,21 +149,9 @@ public final class GroupCalls {
                 PositionTranslator.toModel(position.getPosition()).leaderEpoch(),
                 position.getMetadata(),
                 partition.getMemberId(),
-                partition.hasLagRecords()
-                        ? OptionalLong.of(partition.getLagRecords())
-                        : OptionalLong.empty(),
-                partition.hasLagTime()
-                        ? Optional.of(
-                                Duration.ofSeconds(
-                                        partition.getLagTime().getSeconds(),
-                                        partition.getLagTime().getNanos()))
-                        : Optional.empty(),
-                partition.hasCommitTime()
-                        ? Optional.of(
-                                Instant.ofEpochSecond(
-                                        partition.getCommitTime().getSeconds(),
-                                        partition.getCommitTime().getNanos()))
-                        : Optional.empty(),
+                optionalLong(partition.hasLagRecords(), partition.getLagRecords()),
+                optional(partition.hasLagTime(), () -> duration(partition.getLagTime())),
+                optional(partition.hasCommitTime(), () -> instant(partition.getCommitTime())),
                 position.hasPosition());
     }
 
@@ -195,33 +166,13 @@ public final class GroupCalls {
                         .setTopic(reset.topic())
                         .addAllPartitions(reset.partitions())
                         .setValidateOnly(reset.validateOnly());
-        reset.to().ifPresent(position -> request.setTo(start(position)));
+        reset.to().ifPresent(position -> request.setTo(StartFromTranslator.toProto(position)));
         reset.age().ifPresent(age -> request.setAgoMs(TimeUnit.MILLISECONDS.convert(age)));
-        return RetryingCall.write(
-                        connection,
+        return rpc.write(
                         GroupServiceGrpc.getResetGroupOffsetsMethod(),
                         request.build(),
                         "cannot reset consumer group '" + reset.groupId() + "'")
                 .thenApply(answer -> AdminReply.each(answer.getResultsList(), this::result));
-    }
-
-    static StartPosition start(StartFrom from) {
-        StartPosition.Builder start = StartPosition.newBuilder();
-        switch (from) {
-            case StartFrom.AtOffset at -> {
-                Position.Builder position = Position.newBuilder().setOffset(at.offset());
-                at.leaderEpoch().ifPresent(position::setLeaderEpoch);
-                start.setPosition(position);
-            }
-            case StartFrom.AtTimestamp time -> start.setTimestampMs(time.timestampMs());
-            case StartFrom.LastRecords last -> start.setLastRecords(last.count());
-            default ->
-                    start.setAnchor(
-                            from instanceof StartFrom.Latest
-                                    ? Anchor.ANCHOR_LATEST
-                                    : Anchor.ANCHOR_EARLIEST);
-        }
-        return start.build();
     }
 
     private ResetPosition result(ResetResult result) {
@@ -230,16 +181,11 @@ public final class GroupCalls {
                 partition,
                 result.getPosition().getPosition().getOffset(),
                 result.getPreviousOffset(),
-                result.hasError()
-                        ? Optional.of(
-                                RpcFailure.of(result.getError(), connection.door())
-                                        .toException("cannot reset " + partition))
-                        : Optional.empty());
+                rpc.refusal(result.hasError(), result.getError(), "cannot reset " + partition));
     }
 
     CompletableFuture<Void> delete(String groupId) {
-        return RetryingCall.write(
-                        connection,
+        return rpc.write(
                         GroupServiceGrpc.getDeleteGroupMethod(),
                         DeleteGroupRequest.newBuilder().setGroupId(groupId).build(),
                         "cannot delete consumer group '" + groupId + "'")
@@ -249,8 +195,7 @@ public final class GroupCalls {
     CompletableFuture<Void> deleteOffsets(String groupId, String topic) {
         return describe(groupId)
                 .thenCompose(group ->
-                        RetryingCall.write(
-                                connection,
+                        rpc.write(
                                 GroupServiceGrpc.getDeleteGroupOffsetsMethod(),
                                 deletion(group.value(), topic),
                                 "cannot delete positions of consumer group '" + groupId + "'"))

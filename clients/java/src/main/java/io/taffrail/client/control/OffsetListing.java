@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import static io.taffrail.client.control.ProtoFields.optionalLong;
+
 import io.taffrail.api.PositionTranslator;
 import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.Isolation;
@@ -23,7 +25,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalInt;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /**
@@ -80,11 +81,10 @@ final class OffsetListing {
         }
         specs.forEach((partition, spec) -> request.addQueries(query(partition, spec)));
         var _ =
-                RetryingCall.ask(
+                RetryingCall.read(
                                 connection,
                                 LogServiceGrpc.getListOffsetsMethod(),
                                 request.build(),
-                                true,
                                 "cannot list offsets")
                         .whenComplete((response, failure) -> {
                             if (failure != null) {
@@ -139,13 +139,11 @@ final class OffsetListing {
                 failure.map(f -> f.toException("cannot find an offset of " + partition));
         boolean isThere = result.hasPosition() && error.isEmpty();
         return new ListedOffset(
-                isThere ? OptionalLong.of(result.getPosition().getOffset()) : OptionalLong.empty(),
+                optionalLong(isThere, result.getPosition().getOffset()),
                 isThere
                         ? PositionTranslator.toModel(result.getPosition()).leaderEpoch()
                         : OptionalInt.empty(),
-                result.hasTimestampMs()
-                        ? OptionalLong.of(result.getTimestampMs())
-                        : OptionalLong.empty(),
+                optionalLong(result.hasTimestampMs(), result.getTimestampMs()),
                 error);
     }
 }

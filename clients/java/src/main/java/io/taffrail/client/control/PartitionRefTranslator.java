@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import static io.taffrail.client.control.ProtoFields.optionalLong;
+
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.admin.ReassignmentStatus;
-import java.util.OptionalLong;
 
 /**
  * Translates references to partitions, and the status of their reassignments, between protobuf
@@ -29,14 +30,9 @@ final class PartitionRefTranslator {
                 status.getBrokerIdsList(),
                 status.getAddingBrokerIdsList(),
                 status.getRemovingBrokerIdsList(),
-                status.hasThrottleBytesPerSecond()
-                        ? OptionalLong.of(status.getThrottleBytesPerSecond())
-                        : OptionalLong.empty(),
-                status.hasCopiedBytes()
-                        ? OptionalLong.of(status.getCopiedBytes())
-                        : OptionalLong.empty(),
-                status.hasRemainingBytes()
-                        ? OptionalLong.of(status.getRemainingBytes())
-                        : OptionalLong.empty());
+                optionalLong(
+                        status.hasThrottleBytesPerSecond(), status.getThrottleBytesPerSecond()),
+                optionalLong(status.hasCopiedBytes(), status.getCopiedBytes()),
+                optionalLong(status.hasRemainingBytes(), status.getRemainingBytes()));
     }
 }

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import static io.taffrail.client.control.ProtoFields.joined;
+import static io.taffrail.client.control.ProtoFields.optional;
+import static io.taffrail.client.control.ProtoFields.optionalLong;
+
 import io.taffrail.api.v1.DeleteQueueRequest;
 import io.taffrail.api.v1.DescribeQueueRequest;
 import io.taffrail.api.v1.DescribeQueueResponse;
@@ -17,20 +21,18 @@ import io.taffrail.client.StartFrom;
 import io.taffrail.client.admin.QueueDescription;
 import io.taffrail.client.admin.QueueReset;
 import io.taffrail.client.admin.QueueSettings;
-import io.taffrail.client.connection.ClusterConnection;
-import io.taffrail.client.connection.RetryingCall;
+import io.taffrail.client.connection.StartFromTranslator;
 import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 
 /** Admin calls about work queues. */
 public final class QueueCalls {
-    private final ClusterConnection connection;
+    private final AdminRpc rpc;
 
-    QueueCalls(ClusterConnection connection) {
-        this.connection = connection;
+    QueueCalls(AdminRpc rpc) {
+        this.rpc = rpc;
     }
 
     /**
@@ -54,7 +56,7 @@ public final class QueueCalls {
         return put(
                 request(queue, settings, validateOnly)
                         .setMode(PutMode.PUT_MODE_CREATE)
-                        .setStart(GroupCalls.start(start)),
+                        .setStart(StartFromTranslator.toProto(start)),
                 "create");
     }
 
@@ -82,8 +84,7 @@ public final class QueueCalls {
 
     private CompletableFuture<AdminReply<Stored>> put(
             PutQueueRequest.Builder request, String verb) {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         QueueServiceGrpc.getPutQueueMethod(),
                         request.build(),
                         cannot(verb, request.getQueue()))
@@ -92,36 +93,28 @@ public final class QueueCalls {
                                 answer,
                                 new Stored(
                                         settings(answer.getSettings()),
-                                        answer.hasPrevious()
-                                                ? Optional.of(settings(answer.getPrevious()))
-                                                : Optional.empty(),
-                                        answer.hasWarning()
-                                                ? Optional.of(answer.getWarning())
-                                                : Optional.empty())));
+                                        optional(
+                                                answer.hasPrevious(),
+                                                () -> settings(answer.getPrevious())),
+                                        optional(answer.hasWarning(), answer::getWarning))));
     }
 
     public CompletableFuture<List<AdminReply<QueueDescription>>> list() {
-        return AdminPagination.all(
-                        token ->
-                                RetryingCall.read(
-                                        connection,
-                                        QueueServiceGrpc.getListQueuesMethod(),
-                                        ListQueuesRequest.newBuilder().setPageToken(token).build(),
-                                        "cannot list queues"),
-                        ListQueuesResponse::getNextPageToken)
-                .thenApply(pages ->
-                        AdminReply.each(
-                                AdminPagination.join(pages, ListQueuesResponse::getQueuesList),
-                                queue ->
-                                        description(
-                                                DescribeQueueResponse.newBuilder()
-                                                        .setQueue(queue)
-                                                        .build())));
+        return rpc.readPages(
+                        QueueServiceGrpc.getListQueuesMethod(),
+                        token -> ListQueuesRequest.newBuilder().setPageToken(token).build(),
+                        ListQueuesResponse::getNextPageToken,
+                        "cannot list queues")
+                .thenApply(pages -> joined(pages, ListQueuesResponse::getQueuesList))
+                .thenApply(queues -> AdminReply.each(queues, QueueCalls::listed));
+    }
+
+    private static QueueDescription listed(io.taffrail.api.v1.QueueDescription queue) {
+        return description(DescribeQueueResponse.newBuilder().setQueue(queue).build());
     }
 
     public CompletableFuture<AdminReply<QueueDescription>> describe(String queue) {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         QueueServiceGrpc.getDescribeQueueMethod(),
                         DescribeQueueRequest.newBuilder().setQueue(queue).build(),
                         cannot("describe", queue))
@@ -132,8 +125,7 @@ public final class QueueCalls {
      * Sends no redrive twice, because letters that have died again in between would run once more.
      */
     public CompletableFuture<AdminReply<Redriven>> redrive(String queue, boolean validateOnly) {
-        return RetryingCall.ask(
-                        connection,
+        return rpc.ask(
                         QueueServiceGrpc.getRedriveMethod(),
                         RedriveRequest.newBuilder()
                                 .setQueue(queue)
@@ -151,12 +143,11 @@ public final class QueueCalls {
 
     public CompletableFuture<List<AdminReply<QueueReset>>> reset(
             String queue, StartFrom to, boolean validateOnly) {
-        return RetryingCall.ask(
-                        connection,
+        return rpc.ask(
                         QueueServiceGrpc.getResetQueueMethod(),
                         ResetQueueRequest.newBuilder()
                                 .setQueue(queue)
-                                .setTo(GroupCalls.start(to))
+                                .setTo(StartFromTranslator.toProto(to))
                                 .setValidateOnly(validateOnly)
                                 .build(),
                         validateOnly,
@@ -182,8 +173,7 @@ public final class QueueCalls {
     }
 
     public CompletableFuture<Void> delete(String queue) {
-        return RetryingCall.write(
-                        connection,
+        return rpc.write(
                         QueueServiceGrpc.getDeleteQueueMethod(),
                         DeleteQueueRequest.newBuilder().setQueue(queue).build(),
                         cannot("delete", queue))
@@ -213,23 +203,21 @@ public final class QueueCalls {
                 queue.getQueue(),
                 settings(queue.getSettings()),
                 queue.getWorkerCount(),
-                optional(queue.hasUnreadCount(), queue.getUnreadCount()),
+                optionalLong(queue.hasUnreadCount(), queue.getUnreadCount()),
                 queue.getWaitingCount(),
                 queue.getDelayedCount(),
                 queue.getHeldCount(),
                 queue.getDyingCount(),
-                optional(queue.hasDeadLetterCount(), queue.getDeadLetterCount()),
+                optionalLong(queue.hasDeadLetterCount(), queue.getDeadLetterCount()),
                 queue.getDeadTotal(),
                 queue.getExpiredTotal(),
-                queue.hasOldestAgeMs()
-                        ? Optional.of(Duration.ofMillis(queue.getOldestAgeMs()))
-                        : Optional.empty(),
+                optional(queue.hasOldestAgeMs(), () -> Duration.ofMillis(queue.getOldestAgeMs())),
                 queue.getProblem(),
                 answer.getPartitionsList().stream().map(QueueCalls::partition).toList(),
                 queue.getDeadLettersExpiredTotal(),
-                queue.hasOldestDueAgeMs()
-                        ? Optional.of(Duration.ofMillis(queue.getOldestDueAgeMs()))
-                        : Optional.empty(),
+                optional(
+                        queue.hasOldestDueAgeMs(),
+                        () -> Duration.ofMillis(queue.getOldestDueAgeMs())),
                 queue.getUnreadCountExact(),
                 queue.getDeadLetterCountExact(),
                 queue.getPaused(),
@@ -250,12 +238,8 @@ public final class QueueCalls {
                 PartitionRef.of(each.getTopic(), each.getPartition()),
                 each.getUnfinishedOffset(),
                 each.getNextOffset(),
-                optional(each.hasEndOffset(), each.getEndOffset()),
+                optionalLong(each.hasEndOffset(), each.getEndOffset()),
                 each.getOpenCount(),
-                optional(each.hasRedriveOffset(), each.getRedriveOffset()));
-    }
-
-    private static OptionalLong optional(boolean isPresent, long value) {
-        return isPresent ? OptionalLong.of(value) : OptionalLong.empty();
+                optionalLong(each.hasRedriveOffset(), each.getRedriveOffset()));
     }
 }

@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import static io.taffrail.client.control.ProtoFields.joined;
+import static io.taffrail.client.control.ProtoFields.optional;
+import static io.taffrail.client.control.ProtoFields.optionalInt;
+import static io.taffrail.client.control.ProtoFields.optionalLong;
+
 import io.taffrail.api.v1.AcceptLossRequest;
 import io.taffrail.api.v1.AcceptLossResult;
 import io.taffrail.api.v1.AdminServiceGrpc;
@@ -15,25 +20,18 @@ import io.taffrail.api.v1.LostRange;
 import io.taffrail.api.v1.PlanReassignmentRequest;
 import io.taffrail.api.v1.PlanReassignmentResponse;
 import io.taffrail.api.v1.ReassignPartitionsRequest;
-import io.taffrail.api.v1.ReassignPartitionsResponse;
 import io.taffrail.api.v1.ReplicaAssignment;
 import io.taffrail.client.PartitionRef;
-import io.taffrail.client.TaffrailException;
 import io.taffrail.client.admin.Election;
 import io.taffrail.client.admin.ElectionResult;
 import io.taffrail.client.admin.PartitionReassignment;
 import io.taffrail.client.admin.ReassignmentPlan;
 import io.taffrail.client.admin.ReassignmentResult;
 import io.taffrail.client.admin.ReassignmentStatus;
-import io.taffrail.client.connection.ClusterConnection;
-import io.taffrail.client.connection.RetryingCall;
-import io.taffrail.client.connection.RpcFailure;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalInt;
 import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -43,10 +41,10 @@ import java.util.concurrent.CompletableFuture;
  * harm.
  */
 public final class ReassignmentCalls {
-    private final ClusterConnection connection;
+    private final AdminRpc rpc;
 
-    ReassignmentCalls(ClusterConnection connection) {
-        this.connection = connection;
+    ReassignmentCalls(AdminRpc rpc) {
+        this.rpc = rpc;
     }
 
     public CompletableFuture<Map<PartitionRef, AdminReply<ReassignmentResult>>> reassign(
@@ -55,12 +53,13 @@ public final class ReassignmentCalls {
                 ReassignPartitionsRequest.newBuilder().setValidateOnly(validateOnly);
         throttle.ifPresent(request::setThrottleBytesPerSecond);
         wanted.forEach(reassignment -> request.addReassignments(message(reassignment)));
-        return RetryingCall.read(
-                        connection,
+        List<PartitionRef> asked = wanted.stream().map(PartitionReassignment::partition).toList();
+        return rpc.read(
                         AdminServiceGrpc.getReassignPartitionsMethod(),
                         request.build(),
                         "cannot reassign partitions")
-                .thenApply(answer -> results(wanted, answer));
+                .thenApply(
+                        answer -> AdminReply.byKey(asked, answer.getResultsList(), this::result));
     }
 
     private static io.taffrail.api.v1.PartitionReassignment message(
@@ -78,36 +77,17 @@ public final class ReassignmentCalls {
         return message.build();
     }
 
-    private Map<PartitionRef, AdminReply<ReassignmentResult>> results(
-            List<PartitionReassignment> asked, ReassignPartitionsResponse answer) {
-        Map<PartitionRef, AdminReply<ReassignmentResult>> results = new LinkedHashMap<>();
-        for (int n = 0; n < Math.min(asked.size(), answer.getResultsCount()); n++) {
-            PartitionRef partition = asked.get(n).partition();
-            results.put(
-                    partition,
-                    AdminReply.of(answer.getResults(n), result -> result(partition, result)));
-        }
-        return results;
-    }
-
     private ReassignmentResult result(
             PartitionRef partition, io.taffrail.api.v1.ReassignmentResult result) {
         return new ReassignmentResult(
-                result.hasStatus()
-                        ? Optional.of(PartitionRefTranslator.status(result.getStatus()))
-                        : Optional.empty(),
-                result.hasError()
-                        ? Optional.of(refusal(result.getError(), "cannot reassign " + partition))
-                        : Optional.empty());
-    }
-
-    private TaffrailException refusal(com.google.rpc.Status error, String what) {
-        return RpcFailure.of(error, connection.door()).toException(what);
+                optional(
+                        result.hasStatus(),
+                        () -> PartitionRefTranslator.status(result.getStatus())),
+                rpc.refusal(result.hasError(), result.getError(), "cannot reassign " + partition));
     }
 
     public CompletableFuture<AdminReply<ReassignmentPlan>> plan(Set<String> topics) {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         AdminServiceGrpc.getPlanReassignmentMethod(),
                         PlanReassignmentRequest.newBuilder().addAllTopics(topics).build(),
                         "cannot plan reassignments")
@@ -116,8 +96,7 @@ public final class ReassignmentCalls {
 
     CompletableFuture<ReassignmentPlan> planFactor(String topic, int replicationFactor) {
         String what = "cannot change the replication factor of '" + topic + "'";
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         AdminServiceGrpc.getPlanReassignmentMethod(),
                         PlanReassignmentRequest.newBuilder()
                                 .addTopics(topic)
@@ -155,20 +134,13 @@ public final class ReassignmentCalls {
     }
 
     public CompletableFuture<List<AdminReply<ReassignmentStatus>>> list(String topic) {
-        return AdminPagination.all(
-                        token ->
-                                RetryingCall.read(
-                                        connection,
-                                        AdminServiceGrpc.getListReassignmentsMethod(),
-                                        ListReassignmentsRequest.newBuilder()
-                                                .setTopic(topic)
-                                                .setPageToken(token)
-                                                .build(),
-                                        "cannot list reassignments"),
-                        ListReassignmentsResponse::getNextPageToken)
-                .thenApply(pages ->
-                        AdminPagination.join(
-                                pages, ListReassignmentsResponse::getReassignmentsList))
+        var request = ListReassignmentsRequest.newBuilder().setTopic(topic);
+        return rpc.readPages(
+                        AdminServiceGrpc.getListReassignmentsMethod(),
+                        token -> request.setPageToken(token).build(),
+                        ListReassignmentsResponse::getNextPageToken,
+                        "cannot list reassignments")
+                .thenApply(pages -> joined(pages, ListReassignmentsResponse::getReassignmentsList))
                 .thenApply(all -> AdminReply.each(all, PartitionRefTranslator::status));
     }
 
@@ -184,8 +156,7 @@ public final class ReassignmentCalls {
         election.partitions()
                 .forEach(partition ->
                         request.addPartitions(PartitionRefTranslator.message(partition)));
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         AdminServiceGrpc.getElectLeadersMethod(),
                         request.build(),
                         "cannot elect leaders")
@@ -196,13 +167,13 @@ public final class ReassignmentCalls {
         PartitionRef partition = PartitionRefTranslator.partition(result.getPartition());
         return new ElectionResult(
                 partition,
-                result.hasLeaderId() ? OptionalInt.of(result.getLeaderId()) : OptionalInt.empty(),
+                optionalInt(result.hasLeaderId(), result.getLeaderId()),
                 result.getLeaderEpoch(),
                 result.getChanged(),
-                result.hasError()
-                        ? Optional.of(
-                                refusal(result.getError(), "cannot elect a leader of " + partition))
-                        : Optional.empty());
+                rpc.refusal(
+                        result.hasError(),
+                        result.getError(),
+                        "cannot elect a leader of " + partition));
     }
 
     /**
@@ -221,8 +192,7 @@ public final class ReassignmentCalls {
                         .addAllPartitions(partitions)
                         .setValidateOnly(validateOnly)
                         .build();
-        return RetryingCall.ask(
-                        connection,
+        return rpc.ask(
                         AdminServiceGrpc.getAcceptLossMethod(),
                         request,
                         validateOnly,
@@ -242,17 +212,16 @@ public final class ReassignmentCalls {
                         .replace("LOSS_CAUSE_", "")
                         .replace('_', ' ')
                         .toLowerCase(Locale.ROOT),
-                result.hasLeaderId() ? OptionalInt.of(result.getLeaderId()) : OptionalInt.empty(),
+                optionalInt(result.hasLeaderId(), result.getLeaderId()),
                 result.getRangesList().stream().map(ReassignmentCalls::range).toList(),
-                result.hasError()
-                        ? Optional.of(refusal(result.getError(), partition + " does not work yet"))
-                        : Optional.empty());
+                rpc.refusal(
+                        result.hasError(), result.getError(), partition + " does not work yet"));
     }
 
     private static AcceptedLosses.Range range(LostRange range) {
         return new AcceptedLosses.Range(
                 range.getFromOffset(),
-                range.hasEndOffset() ? OptionalLong.of(range.getEndOffset()) : OptionalLong.empty(),
+                optionalLong(range.hasEndOffset(), range.getEndOffset()),
                 range.getKeptPath());
     }
 }

@@ -88,17 +88,18 @@ public final class RemoteAdmin implements Admin {
 
     public RemoteAdmin(ClusterConnection connection) {
         this.connection = connection;
-        this.topics = new TopicCalls(connection);
-        this.cluster = new ClusterCalls(connection);
-        this.reassignments = new ReassignmentCalls(connection);
-        this.departures = new BrokerRemovalCalls(connection);
-        this.controllers = new ControllerCalls(connection);
-        this.access = new AccessCalls(connection);
-        this.backups = new BackupAdminCalls(connection);
-        this.groups = new GroupCalls(connection);
-        this.queues = new QueueCalls(connection);
-        this.tasks = new TaskCalls(connection);
-        this.transactions = new TransactionCalls(connection);
+        AdminRpc rpc = new AdminRpc(connection);
+        this.topics = new TopicCalls(rpc);
+        this.cluster = new ClusterCalls(rpc);
+        this.reassignments = new ReassignmentCalls(rpc);
+        this.departures = new BrokerRemovalCalls(rpc);
+        this.controllers = new ControllerCalls(rpc);
+        this.access = new AccessCalls(rpc);
+        this.backups = new BackupAdminCalls(rpc);
+        this.groups = new GroupCalls(rpc);
+        this.queues = new QueueCalls(rpc);
+        this.tasks = new TaskCalls(rpc);
+        this.transactions = new TransactionCalls(rpc);
     }
 
     /** Returns the implementation behind the {@link Admin} of a client. */
@@ -162,7 +163,8 @@ public final class RemoteAdmin implements Admin {
 
     @Override
     public CompletableFuture<TopicId> deleteTopic(String topic) {
-        return topics.deleteTopic(topic);
+        return backups.deleteTopic(topic, /* skipBackup= */ false)
+                .thenApply(BackupAdminCalls.Deleted::topicId);
     }
 
     @Override

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import static io.taffrail.client.control.ProtoFields.optional;
+
 import com.google.protobuf.ByteString;
 import io.taffrail.api.v1.ChangeTasksRequest;
 import io.taffrail.api.v1.ControlQueueRequest;
@@ -13,13 +15,10 @@ import io.taffrail.client.admin.TaskChange;
 import io.taffrail.client.admin.TaskDescription;
 import io.taffrail.client.admin.TaskName;
 import io.taffrail.client.admin.TaskState;
-import io.taffrail.client.connection.ClusterConnection;
-import io.taffrail.client.connection.RetryingCall;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;
-import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.Stream;
@@ -45,10 +44,10 @@ public final class TaskCalls {
     /** State of a queue's deliveries. A rate of 0 is no limit. */
     public record Controls(boolean paused, double ratePerSecond) {}
 
-    private final ClusterConnection connection;
+    private final AdminRpc rpc;
 
-    TaskCalls(ClusterConnection connection) {
-        this.connection = connection;
+    TaskCalls(AdminRpc rpc) {
+        this.rpc = rpc;
     }
 
     /** Lists the first jobs with one of the states, or without any all that are unfinished. */
@@ -99,8 +98,7 @@ public final class TaskCalls {
     }
 
     private CompletableFuture<ListTasksResponse> ask(ListTasksRequest.Builder request) {
-        return RetryingCall.read(
-                connection,
+        return rpc.read(
                 QueueServiceGrpc.getListTasksMethod(),
                 request.build(),
                 "cannot show the jobs of queue '%s'".formatted(request.getQueue()));
@@ -109,8 +107,7 @@ public final class TaskCalls {
     /** Sends no change twice, because a repetition would report the state after the first. */
     public CompletableFuture<List<AdminReply<TaskChange>>> change(
             String queue, Action action, List<TaskName> names, boolean validateOnly) {
-        return RetryingCall.ask(
-                        connection,
+        return rpc.ask(
                         QueueServiceGrpc.getChangeTasksMethod(),
                         ChangeTasksRequest.newBuilder()
                                 .setQueue(queue)
@@ -208,8 +205,7 @@ public final class TaskCalls {
     }
 
     private CompletableFuture<AdminReply<Controls>> control(ControlQueueRequest.Builder request) {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         QueueServiceGrpc.getControlQueueMethod(),
                         request.build(),
                         "cannot pause, resume or limit queue '%s'".formatted(request.getQueue()))
@@ -246,12 +242,10 @@ public final class TaskCalls {
                 name(job.getName()),
                 state(job.getState()),
                 job.getAttempts(),
-                job.hasDueTimeMs()
-                        ? Optional.of(Instant.ofEpochMilli(job.getDueTimeMs()))
-                        : Optional.empty(),
+                optional(job.hasDueTimeMs(), () -> Instant.ofEpochMilli(job.getDueTimeMs())),
                 job.getLastError(),
                 job.getWorker(),
-                job.hasLetter() ? Optional.of(name(job.getLetter())) : Optional.empty(),
+                optional(job.hasLetter(), () -> name(job.getLetter())),
                 job.getKeyText());
     }
 }

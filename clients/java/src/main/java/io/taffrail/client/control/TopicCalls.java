@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import static io.taffrail.client.control.ProtoFields.joined;
+import static io.taffrail.client.control.ProtoFields.optional;
+import static io.taffrail.client.control.ProtoFields.optionalLong;
+
 import io.taffrail.api.v1.AdminServiceGrpc;
 import io.taffrail.api.v1.AlterTopicConfigRequest;
 import io.taffrail.api.v1.CreatePartitionsRequest;
@@ -9,7 +13,6 @@ import io.taffrail.api.v1.DeleteRecordsRequest;
 import io.taffrail.api.v1.DeleteRecordsResponse;
 import io.taffrail.api.v1.DeleteRecordsResult;
 import io.taffrail.api.v1.DeleteRecordsTarget;
-import io.taffrail.api.v1.DeleteTopicRequest;
 import io.taffrail.api.v1.DescribeTopicRequest;
 import io.taffrail.api.v1.DescribeTopicResponse;
 import io.taffrail.api.v1.ListTopicsRequest;
@@ -27,13 +30,8 @@ import io.taffrail.client.admin.TopicDescription;
 import io.taffrail.client.admin.TopicRestore;
 import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
-import io.taffrail.client.connection.ClusterConnection;
-import io.taffrail.client.connection.RetryingCall;
-import io.taffrail.client.connection.RpcFailure;
 import io.taffrail.model.Futures;
-import io.taffrail.model.TopicId;
 import java.util.ArrayList;
-import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -47,10 +45,10 @@ import java.util.concurrent.CompletableFuture;
  * and deletes the records before an offset.
  */
 public final class TopicCalls {
-    private final ClusterConnection connection;
+    private final AdminRpc rpc;
 
-    TopicCalls(ClusterConnection connection) {
-        this.connection = connection;
+    TopicCalls(AdminRpc rpc) {
+        this.rpc = rpc;
     }
 
     public CompletableFuture<AdminReply<TopicDescription>> createTopic(NewTopic topic) {
@@ -64,8 +62,7 @@ public final class TopicCalls {
         for (List<Integer> brokerIds : topic.assignments()) {
             request.addAssignments(ReplicaAssignment.newBuilder().addAllBrokerIds(brokerIds));
         }
-        return RetryingCall.write(
-                        connection,
+        return rpc.write(
                         AdminServiceGrpc.getCreateTopicMethod(),
                         request.build(),
                         "cannot create topic '" + topic.topic() + "'")
@@ -84,21 +81,11 @@ public final class TopicCalls {
                         .putAllConfigs(restore.configs())
                         .setValidateOnly(restore.validateOnly())
                         .build();
-        return RetryingCall.write(
-                        connection,
+        return rpc.write(
                         AdminServiceGrpc.getRestoreTopicMethod(),
                         request,
                         "cannot restore topic '" + restore.topic() + "'")
                 .thenApply(answer -> AdminReply.of(answer, TopicDescriptionTranslator::restored));
-    }
-
-    CompletableFuture<TopicId> deleteTopic(String topic) {
-        return RetryingCall.write(
-                        connection,
-                        AdminServiceGrpc.getDeleteTopicMethod(),
-                        DeleteTopicRequest.newBuilder().setTopic(topic).build(),
-                        "cannot delete topic '" + topic + "'")
-                .thenApply(answer -> TopicId.parse(answer.getTopicId()));
     }
 
     public CompletableFuture<List<AdminReply<TopicSummary>>> listTopics(
@@ -116,36 +103,28 @@ public final class TopicCalls {
 
     private CompletableFuture<List<io.taffrail.api.v1.TopicSummary>> list(
             String namePrefix, boolean includeInternal, boolean includeStatistics) {
-        return AdminPagination.all(
-                        token ->
-                                RetryingCall.read(
-                                        connection,
-                                        AdminServiceGrpc.getListTopicsMethod(),
-                                        ListTopicsRequest.newBuilder()
-                                                .setNamePrefix(namePrefix)
-                                                .setIncludeInternal(includeInternal)
-                                                .setIncludeStatistics(includeStatistics)
-                                                .setPageToken(token)
-                                                .build(),
-                                        "cannot list topics"),
-                        ListTopicsResponse::getNextPageToken)
-                .thenApply(pages -> AdminPagination.join(pages, ListTopicsResponse::getTopicsList));
+        var request =
+                ListTopicsRequest.newBuilder()
+                        .setNamePrefix(namePrefix)
+                        .setIncludeInternal(includeInternal)
+                        .setIncludeStatistics(includeStatistics);
+        return rpc.readPages(
+                        AdminServiceGrpc.getListTopicsMethod(),
+                        token -> request.setPageToken(token).build(),
+                        ListTopicsResponse::getNextPageToken,
+                        "cannot list topics")
+                .thenApply(pages -> joined(pages, ListTopicsResponse::getTopicsList));
     }
 
     public CompletableFuture<AdminReply<TopicDescription>> describeTopic(
             String topic, boolean progress) {
-        return AdminPagination.all(
-                        token ->
-                                RetryingCall.read(
-                                        connection,
-                                        AdminServiceGrpc.getDescribeTopicMethod(),
-                                        DescribeTopicRequest.newBuilder()
-                                                .setTopic(topic)
-                                                .setIncludeProgress(progress)
-                                                .setPageToken(token)
-                                                .build(),
-                                        "cannot describe topic '" + topic + "'"),
-                        DescribeTopicResponse::getNextPageToken)
+        var request =
+                DescribeTopicRequest.newBuilder().setTopic(topic).setIncludeProgress(progress);
+        return rpc.readPages(
+                        AdminServiceGrpc.getDescribeTopicMethod(),
+                        token -> request.setPageToken(token).build(),
+                        DescribeTopicResponse::getNextPageToken,
+                        "cannot describe topic '" + topic + "'")
                 .thenApply(pages ->
                         AdminReply.of(merged(pages), TopicDescriptionTranslator::description));
     }
@@ -154,8 +133,7 @@ public final class TopicCalls {
     private static io.taffrail.api.v1.TopicDescription merged(List<DescribeTopicResponse> pages) {
         return pages.get(pages.size() - 1).getTopic().toBuilder()
                 .clearPartitions()
-                .addAllPartitions(
-                        AdminPagination.join(pages, page -> page.getTopic().getPartitionsList()))
+                .addAllPartitions(joined(pages, page -> page.getTopic().getPartitionsList()))
                 .build();
     }
 
@@ -167,8 +145,7 @@ public final class TopicCalls {
                         .putAllConfigs(set)
                         .addAllUnsetConfigs(unset)
                         .build();
-        return RetryingCall.write(
-                        connection,
+        return rpc.write(
                         AdminServiceGrpc.getAlterTopicConfigMethod(),
                         request,
                         "cannot change the settings of topic '" + topic + "'")
@@ -179,8 +156,7 @@ public final class TopicCalls {
 
     /** Fails as {@link #alterTopicConfig} would, but changes nothing. */
     public CompletableFuture<?> validateTopicConfig(String topic, Map<String, String> set) {
-        return RetryingCall.read(
-                connection,
+        return rpc.read(
                 AdminServiceGrpc.getAlterTopicConfigMethod(),
                 AlterTopicConfigRequest.newBuilder()
                         .setTopic(topic)
@@ -196,8 +172,7 @@ public final class TopicCalls {
      */
     public CompletableFuture<Optional<String>> validatePartitions(
             String topic, int partitionCount) {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         AdminServiceGrpc.getCreatePartitionsMethod(),
                         CreatePartitionsRequest.newBuilder()
                                 .setTopic(topic)
@@ -249,16 +224,15 @@ public final class TopicCalls {
                         .setPartitionCount(partitionCount)
                         .setAllowReordering(allowReordering)
                         .build();
-        return RetryingCall.write(
-                        connection,
+        return rpc.write(
                         AdminServiceGrpc.getCreatePartitionsMethod(),
                         request,
                         "cannot add partitions to topic '" + topic + "'")
                 .thenCompose(answer ->
-                        connection
+                        rpc.connection()
                                 .metadata()
                                 .awaitPartitions(topic, partitionCount)
-                                .thenApplyAsync(known -> answer, connection::answer))
+                                .thenApplyAsync(known -> answer, rpc.connection()::answer))
                 .thenApply(answer ->
                         TopicDescriptionTranslator.partitions(answer.getPartitionsList()));
     }
@@ -273,47 +247,35 @@ public final class TopicCalls {
                 DeleteRecordsRequest.newBuilder().setSkipBackup(skipBackup);
         beforeOffsets.forEach((partition, before) -> request.addTargets(target(partition, before)));
         List<PartitionRef> asked = new ArrayList<>(beforeOffsets.keySet());
-        return RetryingCall.write(
-                        connection,
+        return rpc.write(
                         AdminServiceGrpc.getDeleteRecordsMethod(),
                         request.build(),
                         "cannot delete records")
-                .thenApply(answer ->
-                        new Trimmed(
-                                deleted(asked, answer),
-                                answer.hasRecoveryPoint()
-                                        ? Optional.of(
-                                                BackupAdminCalls.pointOf(
-                                                        answer.getRecoveryPoint(), ""))
-                                        : Optional.empty()));
+                .thenApply(answer -> trimmed(asked, answer));
+    }
+
+    private Trimmed trimmed(List<PartitionRef> asked, DeleteRecordsResponse answer) {
+        return new Trimmed(
+                AdminReply.byKey(asked, answer.getResultsList(), this::deleted),
+                optional(
+                        answer.hasRecoveryPoint(),
+                        () -> BackupAdminCalls.pointOf(answer.getRecoveryPoint(), "")));
     }
 
     private static DeleteRecordsTarget.Builder target(PartitionRef partition, OptionalLong before) {
-        DeleteRecordsTarget.Builder target = DeleteRecordsTarget.newBuilder();
-        target.getPartitionBuilder()
-                .setTopic(partition.topic())
-                .setPartition(partition.partition());
+        DeleteRecordsTarget.Builder target =
+                DeleteRecordsTarget.newBuilder()
+                        .setPartition(PartitionRefTranslator.message(partition));
         before.ifPresent(target::setBeforeOffset);
         return target;
     }
 
-    private Map<PartitionRef, AdminReply<DeletedRecords>> deleted(
-            List<PartitionRef> asked, DeleteRecordsResponse answer) {
-        Map<PartitionRef, AdminReply<DeletedRecords>> deleted = new LinkedHashMap<>();
-        for (int n = 0; n < Math.min(asked.size(), answer.getResultsCount()); n++) {
-            DeleteRecordsResult result = answer.getResults(n);
-            deleted.put(asked.get(n), new AdminReply<>(result, deleted(asked.get(n), result)));
-        }
-        return deleted;
-    }
-
     private DeletedRecords deleted(PartitionRef partition, DeleteRecordsResult result) {
-        if (result.hasError()) {
-            RpcFailure failure = RpcFailure.of(result.getError(), connection.door());
-            return new DeletedRecords(
-                    OptionalLong.empty(),
-                    Optional.of(failure.toException("cannot delete records of " + partition)));
-        }
-        return new DeletedRecords(OptionalLong.of(result.getLogStartOffset()), Optional.empty());
+        return new DeletedRecords(
+                optionalLong(!result.hasError(), result.getLogStartOffset()),
+                rpc.refusal(
+                        result.hasError(),
+                        result.getError(),
+                        "cannot delete records of " + partition));
     }
 }

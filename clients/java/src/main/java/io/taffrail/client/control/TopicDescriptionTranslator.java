@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.control;
 
+import static io.taffrail.client.control.ProtoFields.duration;
+import static io.taffrail.client.control.ProtoFields.optional;
+import static io.taffrail.client.control.ProtoFields.optionalInt;
+import static io.taffrail.client.control.ProtoFields.optionalLong;
+
 import io.taffrail.api.v1.RestoreTopicResponse;
 import io.taffrail.api.v1.TopicDescription;
 import io.taffrail.client.admin.ConfigEntry;
@@ -13,11 +18,8 @@ import io.taffrail.client.admin.RestoredTopic;
 import io.taffrail.client.admin.TopicStatistics;
 import io.taffrail.client.admin.TopicSummary;
 import io.taffrail.model.TopicId;
-import java.time.Duration;
 import java.util.List;
 import java.util.Optional;
-import java.util.OptionalInt;
-import java.util.OptionalLong;
 
 /**
  * Translates protobuf messages about topics and partitions to the public result types of the admin
@@ -49,9 +51,7 @@ final class TopicDescriptionTranslator {
                 sums.getServedBytes(),
                 sums.getCounterEpoch(),
                 sums.getRemoteBytes(),
-                sums.hasUploadLag()
-                        ? Optional.of(duration(sums.getUploadLag()))
-                        : Optional.empty());
+                optional(sums.hasUploadLag(), () -> duration(sums.getUploadLag())));
     }
 
     static io.taffrail.client.admin.TopicDescription description(TopicDescription topic) {
@@ -113,9 +113,7 @@ final class TopicDescriptionTranslator {
     static PartitionDescription partition(io.taffrail.api.v1.PartitionDescription partition) {
         return new PartitionDescription(
                 partition.getPartition(),
-                partition.hasLeaderId()
-                        ? OptionalInt.of(partition.getLeaderId())
-                        : OptionalInt.empty(),
+                optionalInt(partition.hasLeaderId(), partition.getLeaderId()),
                 partition.getLeaderEpoch(),
                 partition.getPartitionEpoch(),
                 partition.getReplicasList().stream()
@@ -123,17 +121,13 @@ final class TopicDescriptionTranslator {
                         .toList(),
                 partition.getIsrList(),
                 partition.getElrList(),
-                partition.hasLastKnownLeaderId()
-                        ? OptionalInt.of(partition.getLastKnownLeaderId())
-                        : OptionalInt.empty(),
+                optionalInt(partition.hasLastKnownLeaderId(), partition.getLastKnownLeaderId()),
                 partition.getEffectiveMinIsr(),
                 partition.getRecovering(),
                 partition.getAddingBrokerIdsList(),
                 partition.getRemovingBrokerIdsList(),
-                partition.hasOffsets()
-                        ? Optional.of(offsets(partition.getOffsets()))
-                        : Optional.empty(),
-                partition.hasTier() ? Optional.of(tier(partition.getTier())) : Optional.empty());
+                optional(partition.hasOffsets(), () -> offsets(partition.getOffsets())),
+                optional(partition.hasTier(), () -> tier(partition.getTier())));
     }
 
     private static PartitionTier tier(io.taffrail.api.v1.PartitionTier tier) {
@@ -148,9 +142,7 @@ final class TopicDescriptionTranslator {
     private static PartitionOffsets offsets(io.taffrail.api.v1.PartitionOffsets offsets) {
         return new PartitionOffsets(
                 offsets.getLogStartOffset(),
-                offsets.hasHighWatermark()
-                        ? OptionalLong.of(offsets.getHighWatermark())
-                        : OptionalLong.empty(),
+                optionalLong(offsets.hasHighWatermark(), offsets.getHighWatermark()),
                 offsets.getLogEndOffset());
     }
 
@@ -159,9 +151,7 @@ final class TopicDescriptionTranslator {
                 replica.getBrokerId(),
                 replica.getDirectoryId(),
                 state(replica.getState()),
-                replica.hasProgress()
-                        ? Optional.of(progress(replica.getProgress()))
-                        : Optional.empty());
+                optional(replica.hasProgress(), () -> progress(replica.getProgress())));
     }
 
     private static ReplicaDescription.State state(io.taffrail.api.v1.ReplicaState state) {
@@ -180,12 +170,6 @@ final class TopicDescriptionTranslator {
                 progress.getAcknowledgedOffset(),
                 progress.getLagRecords(),
                 duration(progress.getLagTime()),
-                progress.hasSizeBytes()
-                        ? OptionalLong.of(progress.getSizeBytes())
-                        : OptionalLong.empty());
-    }
-
-    static Duration duration(com.google.protobuf.Duration duration) {
-        return Duration.ofSeconds(duration.getSeconds(), duration.getNanos());
+                optionalLong(progress.hasSizeBytes(), progress.getSizeBytes()));
     }
 }

@@ -15,8 +15,6 @@ import io.taffrail.client.admin.OpenTransaction;
 import io.taffrail.client.admin.TransactionListing;
 import io.taffrail.client.admin.WriterDescription;
 import io.taffrail.client.admin.WriterListing;
-import io.taffrail.client.connection.ClusterConnection;
-import io.taffrail.client.connection.RetryingCall;
 import io.taffrail.model.batch.WriterIds;
 import java.time.Duration;
 import java.time.Instant;
@@ -28,15 +26,14 @@ import java.util.concurrent.CompletableFuture;
  * API calls writers), and abort a transaction.
  */
 public final class TransactionCalls {
-    private final ClusterConnection connection;
+    private final AdminRpc rpc;
 
-    TransactionCalls(ClusterConnection connection) {
-        this.connection = connection;
+    TransactionCalls(AdminRpc rpc) {
+        this.rpc = rpc;
     }
 
     public CompletableFuture<AdminReply<TransactionListing>> list(String groupId) {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         TransactionServiceGrpc.getListTransactionsMethod(),
                         ListTransactionsRequest.newBuilder().setGroupId(groupId).build(),
                         "cannot list transactions")
@@ -62,8 +59,7 @@ public final class TransactionCalls {
     }
 
     public CompletableFuture<AdminReply<WriterListing>> describeWriters(String groupId) {
-        return RetryingCall.read(
-                        connection,
+        return rpc.read(
                         TransactionServiceGrpc.getDescribeWritersMethod(),
                         DescribeWritersRequest.newBuilder().setGroupId(groupId).build(),
                         groupId.isEmpty()
@@ -93,11 +89,9 @@ public final class TransactionCalls {
 
     CompletableFuture<Integer> abort(String groupId, long writerId) {
         Writer writer = Writer.newBuilder().setGroupId(groupId).setProducerId(writerId).build();
-        return RetryingCall.ask(
-                        connection,
+        return rpc.read(
                         TransactionServiceGrpc.getAbortTransactionMethod(),
                         AbortTransactionRequest.newBuilder().setWriter(writer).build(),
-                        /* repeatable= */ true,
                         "cannot close writer " + WriterIds.format(writerId))
                 .thenApply(AbortTransactionResponse::getCommittedCount);
     }
@@ -113,8 +107,7 @@ public final class TransactionCalls {
                                         .setPartition(partition.partition())
                                         .setNumber(number))
                         .build();
-        return RetryingCall.write(
-                        connection,
+        return rpc.write(
                         TransactionServiceGrpc.getAbortTransactionMethod(),
                         request,
                         "cannot abort the transaction")

@@ -2,7 +2,6 @@
 package io.taffrail.client.fetch;
 
 import io.taffrail.api.PositionTranslator;
-import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.FetchResponse;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.client.Consumer.Position;
@@ -12,6 +11,7 @@ import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.PartitionRoute;
 import io.taffrail.client.connection.RetryDelays;
+import io.taffrail.client.connection.StartFromTranslator;
 import io.taffrail.model.TopicId;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -276,24 +276,14 @@ final class PartitionReader {
     }
 
     /** Returns the position at which a new slot starts. */
-    StartPosition.Builder startPosition() {
-        StartPosition.Builder at = StartPosition.newBuilder();
-        if (position.offset().isPresent()) {
-            var known = io.taffrail.api.v1.Position.newBuilder();
-            known.setOffset(position.offset().getAsLong());
-            position.leaderEpoch().ifPresent(known::setLeaderEpoch);
-            return at.setPosition(known);
+    StartPosition startPosition() {
+        if (position.offset().isEmpty()) {
+            return StartFromTranslator.toProto(start);
         }
-        if (start instanceof StartFrom.AtTimestamp time) {
-            return at.setTimestampMs(time.timestampMs());
-        }
-        if (start instanceof StartFrom.LastRecords last) {
-            return at.setLastRecords(last.count());
-        }
-        return at.setAnchor(
-                start instanceof StartFrom.Earliest
-                        ? Anchor.ANCHOR_EARLIEST
-                        : Anchor.ANCHOR_LATEST);
+        var known = io.taffrail.api.v1.Position.newBuilder();
+        known.setOffset(position.offset().getAsLong());
+        position.leaderEpoch().ifPresent(known::setLeaderEpoch);
+        return StartPosition.newBuilder().setPosition(known).build();
     }
 
     OptionalLong endOffset() {

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.group;
 
-import io.taffrail.api.v1.Anchor;
 import io.taffrail.api.v1.Assignor;
 import io.taffrail.api.v1.Membership;
-import io.taffrail.api.v1.StartPosition;
 import io.taffrail.client.GroupConsumerSettings;
-import io.taffrail.client.StartFrom;
+import io.taffrail.client.connection.StartFromTranslator;
 import java.util.Collection;
 
 /**
@@ -27,7 +25,7 @@ final class JoinSettingsTranslator {
                         .addAllTopics(topics)
                         .setRejoinTimeoutMs((int) settings.rejoinTimeout().toMillis())
                         .setReleaseTimeoutMs((int) settings.releaseTimeout().toMillis())
-                        .setStart(start(settings.start()))
+                        .setStart(StartFromTranslator.toProto(settings.start()))
                         .setClientId(clientId)
                         .setAssignor(
                                 settings.assignor() == GroupConsumerSettings.Assignor.RANGE
@@ -35,19 +33,5 @@ final class JoinSettingsTranslator {
                                         : Assignor.ASSIGNOR_UNIFORM);
         settings.memberId().ifPresent(terms::setMemberId);
         return terms.build();
-    }
-
-    private static StartPosition.Builder start(StartFrom start) {
-        StartPosition.Builder position = StartPosition.newBuilder();
-        if (start instanceof StartFrom.AtTimestamp time) {
-            return position.setTimestampMs(time.timestampMs());
-        }
-        if (start instanceof StartFrom.LastRecords last) {
-            return position.setLastRecords(last.count());
-        }
-        return position.setAnchor(
-                start instanceof StartFrom.Earliest
-                        ? Anchor.ANCHOR_EARLIEST
-                        : Anchor.ANCHOR_LATEST);
     }
 }

@@ -154,10 +154,7 @@ final class MemberPositions {
     }
 
     private static List<PartitionRef> names(List<GrantedPosition> partitions) {
-        return partitions.stream()
-                .map(GrantedPosition::partition)
-                .map(each -> PartitionRef.of(each.topic(), each.partition()))
-                .toList();
+        return partitions.stream().map(MemberAssignmentState::ref).toList();
     }
 
     synchronized long lostCount() {
