@@ -3,6 +3,7 @@ package io.taffrail.client;
 
 import io.taffrail.client.connection.ArgumentChecks;
 import io.taffrail.client.connection.BlockingWaits;
+import io.taffrail.client.connection.ClientErrors;
 import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.LibraryVersionCheck;
@@ -25,7 +26,6 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
-import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.Set;
@@ -109,8 +109,7 @@ public final class TaffrailClient implements AutoCloseable {
         try {
             settings.compression().load();
         } catch (CodecUnavailableException e) {
-            throw new TaffrailException(
-                    e.getMessage(), null, "FAILED_PRECONDITION", Map.of(), false, e);
+            throw ClientErrors.failedPrecondition(e.getMessage(), e);
         }
     }
 

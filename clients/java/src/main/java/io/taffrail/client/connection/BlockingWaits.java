@@ -3,7 +3,6 @@ package io.taffrail.client.connection;
 
 import io.taffrail.client.TaffrailException;
 import java.time.Duration;
-import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutionException;
@@ -43,13 +42,8 @@ public final class BlockingWaits {
             return await(record);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();
-            throw new TaffrailException(
-                            "interrupted while waiting for the acknowledgement of a record",
-                            null,
-                            "CANCELLED",
-                            Map.of(),
-                            false,
-                            e)
+            throw ClientErrors.cancelled(
+                            "interrupted while waiting for the acknowledgement of a record", e)
                     .withMaybeStored();
         }
     }
@@ -66,13 +60,7 @@ public final class BlockingWaits {
      */
     public static void requireNotInterrupted() {
         if (Thread.currentThread().isInterrupted()) {
-            throw new TaffrailException(
-                    "cannot poll because the thread is interrupted",
-                    null,
-                    "CANCELLED",
-                    Map.of(),
-                    false,
-                    null);
+            throw ClientErrors.cancelled("cannot poll because the thread is interrupted", null);
         }
     }
 

@@ -23,7 +23,6 @@ import java.io.IOException;
 import java.nio.file.Path;
 import java.time.Instant;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
@@ -76,13 +75,8 @@ final class CredentialFiles implements ClientInterceptor {
                     ? Optional.empty()
                     : Optional.of(new CredentialFiles(files));
         } catch (IOException e) {
-            throw new TaffrailException(
-                    "cannot use the credentials: " + e.getMessage(),
-                    null,
-                    "FAILED_PRECONDITION",
-                    Map.of(),
-                    false,
-                    e);
+            throw ClientErrors.failedPrecondition(
+                    "cannot use the credentials: " + e.getMessage(), e);
         }
     }
 

@@ -7,7 +7,6 @@ import io.taffrail.api.transport.SocketOptions;
 import io.taffrail.api.v1.LogServiceGrpc;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.model.HostPort;
-import java.util.Map;
 import java.util.Optional;
 
 /**
@@ -24,13 +23,7 @@ public final class LibraryVersionCheck {
     /** Throws a {@link TaffrailException} with the cause if the client cannot work. */
     public static void requireCompatible() {
         if (CONFLICT.isPresent()) {
-            throw new TaffrailException(
-                    describe(CONFLICT.get()),
-                    null,
-                    "FAILED_PRECONDITION",
-                    Map.of(),
-                    false,
-                    CONFLICT.get());
+            throw ClientErrors.failedPrecondition(describe(CONFLICT.get()), CONFLICT.get());
         }
     }
 

@@ -74,13 +74,10 @@ public final class OutputBarrier {
     private record Failed(String topic, TaffrailException why) {
         TaffrailException asLoss() {
             TaffrailException loss =
-                    new TaffrailException(
+                    ClientErrors.finalCopy(
+                            why,
                             "buffered records for topic %s have failed, so the input is not committed and will be repeated: %s. To handle such a failure yourself, use sendAndWait"
                                     .formatted(topic, why.getMessage()),
-                            why.reason().orElse(null),
-                            why.code(),
-                            why.metadata(),
-                            false,
                             why);
             return why.maybeStored() ? loss.withMaybeStored() : loss;
         }

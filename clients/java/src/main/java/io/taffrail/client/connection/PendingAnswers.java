@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.client.connection;
 
-import io.taffrail.client.TaffrailException;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -30,8 +29,6 @@ final class PendingAnswers {
     }
 
     private static void fail(CompletableFuture<?> answer) {
-        answer.completeExceptionally(
-                new TaffrailException(
-                        "the client is closed", null, "CANCELLED", Map.of(), false, null));
+        answer.completeExceptionally(ClientErrors.cancelled("the client is closed", null));
     }
 }

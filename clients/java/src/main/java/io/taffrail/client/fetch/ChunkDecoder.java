@@ -6,6 +6,7 @@ import io.taffrail.api.v1.RecordBatch;
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.ClientErrors;
 import io.taffrail.model.LogError;
 import io.taffrail.model.RefusedException;
 import io.taffrail.model.batch.CodecUnavailableException;
@@ -90,12 +91,8 @@ final class ChunkDecoder {
         } catch (MalformedRecordsException | CorruptRecordsException e) {
             throw corrupt(e.getMessage(), e);
         } catch (CodecUnavailableException e) { // the records may be intact
-            throw new TaffrailException(
+            throw ClientErrors.failedPrecondition(
                     "cannot read " + partition + " at offset " + nextOffset + ": " + e.getMessage(),
-                    null,
-                    "FAILED_PRECONDITION",
-                    Map.of(),
-                    false,
                     e);
         }
     }

@@ -7,6 +7,7 @@ import io.taffrail.api.v1.CommitRequest;
 import io.taffrail.api.v1.CommitResponse;
 import io.taffrail.api.v1.GroupServiceGrpc;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.ClientErrors;
 import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.connection.RetryingCall;
 import io.taffrail.client.connection.RpcFailure;
@@ -16,7 +17,6 @@ import io.taffrail.model.group.GrantedPosition;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
@@ -169,13 +169,9 @@ final class GroupCommits {
     }
 
     private TaffrailException lateOutputs() {
-        return new TaffrailException(
+        return ClientErrors.timedOut(
                 "cannot commit positions of group %s yet: earlier records of this client's producers are not acknowledged, or their callbacks still run"
                         .formatted(groupId),
-                null,
-                "DEADLINE_EXCEEDED",
-                Map.of(),
-                true,
                 null);
     }
 

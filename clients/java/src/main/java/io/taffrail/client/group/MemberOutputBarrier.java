@@ -2,6 +2,7 @@
 package io.taffrail.client.group;
 
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.ClientErrors;
 import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.OutputBarrier;
 import java.util.Optional;
@@ -52,14 +53,7 @@ final class MemberOutputBarrier {
         if (why != null && !hasThrown) {
             // A transaction may have thrown it, and try-with-resources cannot suppress it in
             // itself.
-            TaffrailException copy =
-                    new TaffrailException(
-                            why.getMessage(),
-                            why.reason().orElse(null),
-                            why.code(),
-                            why.metadata(),
-                            false,
-                            why.getCause());
+            TaffrailException copy = ClientErrors.finalCopy(why, why.getMessage(), why.getCause());
             throw why.maybeStored() ? copy.withMaybeStored() : copy;
         }
     }

@@ -6,6 +6,7 @@ import static io.taffrail.model.Invariants.check;
 import io.taffrail.api.v1.ProduceAck;
 import io.taffrail.client.PartitionRef;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.ClientErrors;
 import io.taffrail.client.connection.RpcFailure;
 import io.taffrail.model.LogError;
 import io.taffrail.model.batch.RecordBatchLayout;
@@ -13,7 +14,6 @@ import java.util.ArrayDeque;
 import java.util.Collection;
 import java.util.Deque;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 
@@ -326,17 +326,13 @@ final class BatchPipeline {
 
     private TaffrailException expired(
             boolean maybeStored, Optional<TaffrailException> lastFailure) {
-        return new TaffrailException(
+        return ClientErrors.timedOut(
                 "a record for "
                         + partition
                         + " was not acknowledged within "
                         + context.settings().deliveryTimeout().toMillis()
                         + (maybeStored ? " ms, but may be stored" : " ms, and is not stored")
                         + lastFailure.map(last -> ": " + last.getMessage()).orElse(""),
-                null,
-                "DEADLINE_EXCEEDED",
-                Map.of(),
-                true,
                 lastFailure.orElse(null));
     }
 

@@ -2,6 +2,7 @@
 package io.taffrail.client.produce;
 
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.ClientErrors;
 import java.util.Collection;
 import java.util.List;
 import java.util.Optional;
@@ -36,16 +37,13 @@ record FailedRecords(long count, TaffrailException first, boolean maybeStored) {
     /** Returns the exception with which flushing or closing the producer reports these records. */
     TaffrailException toException() {
         TaffrailException thrown =
-                new TaffrailException(
+                ClientErrors.finalCopy(
+                        first,
                         "%d buffered %s failed: %s"
                                 .formatted(
                                         count,
                                         count == 1 ? "record" : "records",
                                         first.getMessage()),
-                        first.reason().orElse(null),
-                        first.code(),
-                        first.metadata(),
-                        false,
                         first);
         return maybeStored ? thrown.withMaybeStored() : thrown;
     }

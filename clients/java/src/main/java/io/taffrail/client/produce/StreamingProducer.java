@@ -9,6 +9,7 @@ import io.taffrail.client.ProducerStats;
 import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.BlockingWaits;
+import io.taffrail.client.connection.ClientErrors;
 import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.connection.HealthLog;
 import io.taffrail.client.connection.KnownTopic;
@@ -476,13 +477,9 @@ public final class StreamingProducer implements Producer, OutputBarrier.Source {
         turn.requireOtherThread("flush");
         ProducerAccounting.Period begun = outcomes.unreported();
         if (!BlockingWaits.awaitDone(flushed(), timeout) && !budget.isUnused()) {
-            throw new TaffrailException(
+            throw ClientErrors.timedOut(
                     "the flush ended before all records were acknowledged; the producer keeps trying"
                             + lastFailure().map(last -> ": " + last.getMessage()).orElse(""),
-                    null,
-                    "DEADLINE_EXCEEDED",
-                    Map.of(),
-                    true,
                     null);
         }
         outcomes.report(begun);
@@ -673,12 +670,8 @@ public final class StreamingProducer implements Producer, OutputBarrier.Source {
     }
 
     private static TaffrailException closedWhileSending() {
-        return new TaffrailException(
+        return ClientErrors.cancelled(
                 "the producer was closed before the record was acknowledged; if it was sent, it may be stored",
-                null,
-                "CANCELLED",
-                Map.of(),
-                false,
                 null);
     }
 }

@@ -3,6 +3,7 @@ package io.taffrail.client.produce;
 
 import io.taffrail.client.RecordMetadata;
 import io.taffrail.client.TaffrailException;
+import io.taffrail.client.connection.ClientErrors;
 import io.taffrail.client.connection.KnownTopic;
 import java.util.ArrayDeque;
 import java.util.Deque;
@@ -127,16 +128,12 @@ final class TopicBacklog {
 
     private TaffrailException expired(String topic) {
         Optional<TaffrailException> outage = context.connection().channels().outageLog().failure();
-        return new TaffrailException(
+        return ClientErrors.timedOut(
                 "received no metadata of topic '%s' within %d ms, so the record is not stored%s"
                         .formatted(
                                 topic,
                                 context.settings().deliveryTimeout().toMillis(),
                                 outage.map(last -> ": " + last.getMessage()).orElse("")),
-                null,
-                "DEADLINE_EXCEEDED",
-                Map.of(),
-                true,
                 outage.orElse(null));
     }
 

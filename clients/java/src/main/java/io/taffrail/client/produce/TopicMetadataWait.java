@@ -4,6 +4,7 @@ package io.taffrail.client.produce;
 import io.taffrail.client.ProducerSettings;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.BrokerChannels;
+import io.taffrail.client.connection.ClientErrors;
 import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.connection.KnownTopic;
 import io.taffrail.model.Clock;
@@ -96,16 +97,12 @@ final class TopicMetadataWait {
             }
             throw new IllegalStateException(e.getCause());
         } catch (TimeoutException e) {
-            throw new TaffrailException(
+            throw ClientErrors.timedOut(
                     "received no metadata of topic '"
                             + name
                             + "' within "
                             + settings.maxBlock().toMillis()
                             + " ms",
-                    null,
-                    "DEADLINE_EXCEEDED",
-                    Map.of(),
-                    true,
                     e);
         } catch (InterruptedException e) {
             Thread.currentThread().interrupt();

@@ -11,6 +11,7 @@ import io.taffrail.api.v1.TransactionServiceGrpc;
 import io.taffrail.api.v1.Writer;
 import io.taffrail.client.TaffrailException;
 import io.taffrail.client.connection.BlockingWaits;
+import io.taffrail.client.connection.ClientErrors;
 import io.taffrail.client.connection.ClusterConnection;
 import io.taffrail.client.connection.RetryingCall;
 import io.taffrail.model.Futures;
@@ -46,11 +47,10 @@ final class WriterCalls {
     static WriterCalls open(ClusterConnection connection, OpenWriterRequest request) {
         OpenWriterResponse opened =
                 BlockingWaits.await(
-                        RetryingCall.ask(
+                        RetryingCall.read(
                                 connection,
                                 TransactionServiceGrpc.getOpenWriterMethod(),
                                 request,
-                                true,
                                 "cannot open a writer in group " + request.getGroupId()));
         return new WriterCalls(connection, opened.getWriter());
     }
@@ -108,11 +108,10 @@ final class WriterCalls {
     }
 
     private CompletableFuture<Integer> close(CloseWriterRequest.Builder request) {
-        return RetryingCall.ask(
+        return RetryingCall.read(
                         connection,
                         TransactionServiceGrpc.getCloseWriterMethod(),
                         request.setWriter(writer).build(),
-                        true,
                         "cannot close a writer")
                 .thenApply(CloseWriterResponse::getCommittedCount);
     }
@@ -134,14 +133,7 @@ final class WriterCalls {
     }
 
     private static TaffrailException notStored(TaffrailException why) {
-        TaffrailException copy =
-                new TaffrailException(
-                        why.getMessage(),
-                        why.reason().orElse(null),
-                        why.code(),
-                        why.metadata(),
-                        false,
-                        why.getCause());
+        TaffrailException copy = ClientErrors.finalCopy(why, why.getMessage(), why.getCause());
         return why.field().map(copy::withField).orElse(copy);
     }
 

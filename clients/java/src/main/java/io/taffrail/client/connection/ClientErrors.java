@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+package io.taffrail.client.connection;
+
+import io.taffrail.client.TaffrailException;
+import java.util.Map;
+
+/** Creates the exceptions that the client raises itself. Each cause may be null. */
+public final class ClientErrors {
+    private ClientErrors() {}
+
+    /** Reports the end of a time limit. A retry may succeed. */
+    public static TaffrailException timedOut(String message, Throwable cause) {
+        return new TaffrailException(message, null, "DEADLINE_EXCEEDED", Map.of(), true, cause);
+    }
+
+    /** Reports a close or an interrupt after which the caller must not retry. */
+    public static TaffrailException cancelled(String message, Throwable cause) {
+        return new TaffrailException(message, null, "CANCELLED", Map.of(), false, cause);
+    }
+
+    /** Reports a fault in the application's files or libraries, against which no retry helps. */
+    public static TaffrailException failedPrecondition(String message, Throwable cause) {
+        return new TaffrailException(message, null, "FAILED_PRECONDITION", Map.of(), false, cause);
+    }
+
+    /** Keeps only the reason, code and metadata of a failure. The copy is not retriable. */
+    public static TaffrailException finalCopy(
+            TaffrailException of, String message, Throwable cause) {
+        return new TaffrailException(
+                message, of.reason().orElse(null), of.code(), of.metadata(), false, cause);
+    }
+}
