@@ -18,8 +18,8 @@ import picocli.CommandLine.Spec;
 /**
  * Benchmark of whole logs on a disk. Its runs alternate with runs that handle the same bytes on the
  * bare file system. It prints a table of medians, with the least and the most in brackets, and the
- * ratios of runs from the same round. Run it with {@code benchmarks/bench.sh store}; {@code
- * --help} lists the options. It deletes its files at the end.
+ * ratios of runs from the same round. Run it with {@code benchmarks/bench.sh store}; {@code --help}
+ * lists the options. It deletes its files at the end.
  */
 @Command(
         name = "bench.sh store",

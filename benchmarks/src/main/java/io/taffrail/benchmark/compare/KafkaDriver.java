@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.benchmark.compare;
 
-import io.taffrail.broker.coordinator.state.GroupMemberSession;
 import java.io.Reader;
 import java.io.Writer;
 import java.time.Duration;

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import io.grpc.ManagedChannel;
 import io.grpc.netty.NettyChannelBuilder;
-import io.taffrail.broker.coordinator.state.GroupMemberSession;
 import io.taffrail.client.ConsumerRecord;
 import io.taffrail.client.ConsumerSettings;
 import io.taffrail.client.GroupConsumer;

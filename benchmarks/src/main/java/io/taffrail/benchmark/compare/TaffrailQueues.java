@@ -13,7 +13,6 @@ import io.taffrail.api.v1.WorkResponse;
 import io.taffrail.client.StartFrom;
 import io.taffrail.client.TaffrailClient;
 import io.taffrail.client.admin.QueueSettings;
-import io.taffrail.client.work.QueueWorkerLoop;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Queue;

@@ -21,8 +21,7 @@ import picocli.CommandLine.Spec;
 /**
  * Benchmark of the time without successful writes after a node fails or stops. Three nodes run on
  * this machine, and a producer writes 1,000 records/s with {@code acks=all} to a topic with three
- * replicas. Run it with {@code benchmarks/bench.sh failover}. It deletes its files at the
- * end.
+ * replicas. Run it with {@code benchmarks/bench.sh failover}. It deletes its files at the end.
  */
 @Command(
         name = "bench.sh failover",
