@@ -508,6 +508,35 @@ class SecuredGatewayIT {
     }
 
     @Test
+    void librdkafkaKeepsItsConnectionBeyondTheTimeoutInItsWrites() throws Exception {
+        String password = addThrottledUser("patient", 10_000);
+        var batch = Requests.batch(Requests.record("k", "v".repeat(5_000)));
+        var write = Requests.produce("patient", 0, -1, batch);
+        write.put("timeout_ms", 500);
+        try (Wire wire = new Wire(MESH)) {
+            wire.call(
+                    ApiKeys.API_VERSIONS,
+                    3,
+                    Wire.fields(
+                            "client_software_name",
+                            "confluent-kafka-python",
+                            "client_software_version",
+                            "1"));
+            assertThat(RequestWalkTests.signIn(wire, "patient", password)).isEqualTo(Errors.NONE);
+            for (int i = 0; i < 8; i++) {
+                wire.send(ApiKeys.PRODUCE, 9, write);
+            }
+            for (int i = 0; i < 8; i++) {
+                Requests.done(wire.receive(ApiKeys.PRODUCE, 9));
+            }
+
+            assertThat(Requests.offset(wire, "patient", 0, Requests.LATEST)).isEqualTo(8);
+        } finally {
+            setQuota("patient", 0);
+        }
+    }
+
+    @Test
     void aProducerThatAlwaysHasWritesInFlightKeepsItsConnectionUnderAQuota() throws Exception {
         KafkaClients busy = inNode().withUser("PLAIN", "busy", addThrottledUser("busy", 100_000));
         try (var producer =

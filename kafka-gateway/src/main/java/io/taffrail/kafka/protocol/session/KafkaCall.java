@@ -166,7 +166,9 @@ public final class KafkaCall
         if (parsed.request() instanceof ProduceRequestData produce) {
             isSilent = produce.acks() == 0;
             hasShortResponse = !isSilent && ProduceResponseSize.isShort(produce);
-            repeatedAfter = ProduceRetryDeadline.after(produce);
+            // librdkafka waits longer than its requests say, and then closes the connection (A5).
+            repeatedAfter =
+                    session.isLibrdkafka() ? Optional.empty() : ProduceRetryDeadline.after(produce);
         }
         return parsed.work();
     }
