@@ -41,6 +41,7 @@ final class KafkaTransactionWriter {
     private static final Set<LogError> FINAL =
             Set.of(
                     LogError.TRANSACTION_ABORTED,
+                    LogError.PRODUCER_FENCED,
                     LogError.OUT_OF_ORDER_SEQUENCE,
                     LogError.UNKNOWN_PRODUCER);
 
