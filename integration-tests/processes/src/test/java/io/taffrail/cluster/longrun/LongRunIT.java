@@ -74,6 +74,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
+import org.assertj.core.api.AutoCloseableSoftAssertions;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -110,6 +112,7 @@ class LongRunIT {
                     HISTORY,
                     WEBHOOKS);
 
+    private final AutoCloseableSoftAssertions checks = new AutoCloseableSoftAssertions();
     private final Random random = BuildSlice.random();
     private final Map<Integer, HostPort> kafkaAddresses = new TreeMap<>();
     @TempDir private Path folder;
@@ -123,6 +126,17 @@ class LongRunIT {
     @Test
     @Tag("soak")
     void allFeaturesTogetherLoseNothingAndLeakNothing() throws Exception {
+        try (checks) {
+            run();
+        }
+    }
+
+    /** Goes on after a failure, which would otherwise hide the others until the next run. */
+    private void check(ThrowingCallable check) {
+        checks.assertThatCode(check).doesNotThrowAnyException();
+    }
+
+    private void run() throws Exception {
         assumeTrue(ClusterProcesses.canRelay(), "relays need Linux to tell nodes apart");
         System.err.printf("data and logs, if it fails: %s%n", folder);
         Map<String, String> wrongClock = WrongClock.ahead(3);
@@ -145,15 +159,15 @@ class LongRunIT {
             Instant upgraded = Instant.now();
             createTopicsAndRules();
             Usage usage = runTraffic(packages, standby);
-            requireAgedTopics();
-            usage.requireFlat();
+            check(this::requireAgedTopics);
+            check(usage::requireFlat);
 
             pending = endRetentionAndSchedule();
             content = contentOf(cluster);
-            standby.promote(content, COMPACTED);
-            webhooks.requireKnownAt(standby.api());
+            check(() -> standby.promote(content, COMPACTED));
+            check(() -> webhooks.requireKnownAt(standby.api()));
             operate(cluster, "backup", "now");
-            assertThat(LoggedErrors.since(upgraded, folder)).isEmpty();
+            checks.assertThat(LoggedErrors.since(upgraded, folder)).isEmpty();
         }
         requireRestored(content, pending);
     }
@@ -168,14 +182,14 @@ class LongRunIT {
             paused.start(traffic);
             standby.follow(cluster.bootstrap());
             Usage usage = runFaults(traffic);
-            greedy.requireThrottled();
+            check(greedy::requireThrottled);
             paused.resume();
-            traffic.finish();
-            requireFewRepetitions(traffic.book());
-            requireFinishedQueue(JOBS);
-            requireFinishedQueue(REMINDERS);
-            requireFinishedQueue(PARKED);
-            storage.requireCompacted(RETENTION);
+            check(traffic::finish);
+            check(() -> requireFewRepetitions(traffic.book()));
+            for (String queue : List.of(JOBS, REMINDERS, PARKED)) {
+                check(() -> requireFinishedQueue(queue));
+            }
+            check(() -> storage.requireCompacted(RETENTION));
             return usage;
         }
     }
