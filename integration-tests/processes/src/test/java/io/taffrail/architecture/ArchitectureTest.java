@@ -178,6 +178,8 @@ class ArchitectureTest {
                             "io.taffrail.broker.groups.consume..")
                     .and()
                     .doNotHaveFullyQualifiedName("io.taffrail.broker.records.fetch.LocalLog")
+                    .and()
+                    .doNotHaveFullyQualifiedName("io.taffrail.broker.records.fetch.LocalLookups")
                     .should()
                     .dependOnClassesThat()
                     .areAssignableTo(ReadableReplica.class)

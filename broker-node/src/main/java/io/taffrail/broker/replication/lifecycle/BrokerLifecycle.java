@@ -3,16 +3,10 @@ package io.taffrail.broker.replication.lifecycle;
 
 import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
-import io.taffrail.api.DirectoryIdTranslator;
-import io.taffrail.api.EndpointTranslator;
-import io.taffrail.api.MetadataTranslator;
 import io.taffrail.api.StatusTranslator;
 import io.taffrail.api.internal.v1.ControllerEndpoint;
 import io.taffrail.api.internal.v1.ControllerServiceGrpc;
-import io.taffrail.api.internal.v1.DirectoryRegistration;
 import io.taffrail.api.internal.v1.Heartbeat;
-import io.taffrail.api.internal.v1.LeftOutTime;
-import io.taffrail.api.internal.v1.RegisterBroker;
 import io.taffrail.api.internal.v1.SessionRequest;
 import io.taffrail.api.internal.v1.SessionResponse;
 import io.taffrail.broker.ClusterClock;
@@ -21,20 +15,15 @@ import io.taffrail.broker.state.directory.DataDirectoryException;
 import io.taffrail.broker.state.metadata.ClusterState;
 import io.taffrail.broker.state.metadata.ControllerChannels;
 import io.taffrail.broker.state.metadata.ControllerContact;
-import io.taffrail.logstore.RetentionClock;
-import io.taffrail.logstore.recovery.CleanShutdownMarker;
 import io.taffrail.model.HostPort;
-import io.taffrail.model.LogError;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.cluster.DirectoryId;
-import io.taffrail.model.cluster.FeatureLevel;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
@@ -88,7 +77,8 @@ public final class BrokerLifecycle implements ControllerContact, AutoCloseable {
     private final DataDirectory directory;
     private final ControllerChannels channels;
     private final ClusterState cluster;
-    private final ClusterClock clock;
+    private final RegistrationRequests registration;
+    private final Heartbeats heartbeats;
     private final Supplier<Health> health;
     private final Consumer<String> refused;
     private final ScheduledExecutorService executor;
@@ -114,8 +104,6 @@ public final class BrokerLifecycle implements ControllerContact, AutoCloseable {
     private long term;
     private boolean unanswered;
     private int silentFor; // heartbeat intervals without an answer
-    private OptionalLong replaces; // epoch of the registration that this process replaces
-    private long reportedTimeMs; // in the last heartbeat
     private boolean leaving;
     private boolean ending;
 
@@ -140,12 +128,12 @@ public final class BrokerLifecycle implements ControllerContact, AutoCloseable {
         this.directory = directory;
         this.channels = channels;
         this.cluster = cluster;
-        this.clock = clock;
         this.health = health;
         this.refused = refused;
         this.executor = executor;
         this.heartbeatInterval = heartbeatInterval;
-        this.replaces = directory.brokerEpoch();
+        this.registration = new RegistrationRequests(identity, directory);
+        this.heartbeats = new Heartbeats(cluster, clock);
     }
 
     /**
@@ -334,7 +322,7 @@ public final class BrokerLifecycle implements ControllerContact, AutoCloseable {
                                                                         .asException()));
                                     }
                                 });
-        stream.onNext(SessionRequest.newBuilder().setRegister(registration()).build());
+        stream.onNext(SessionRequest.newBuilder().setRegister(registration.next()).build());
     }
 
     private void handOver(int from, Runnable event) {
@@ -343,37 +331,6 @@ public final class BrokerLifecycle implements ControllerContact, AutoCloseable {
                 event.run();
             }
         });
-    }
-
-    private RegisterBroker registration() {
-        DirectoryRegistration.Builder registration =
-                DirectoryRegistration.newBuilder()
-                        .setDirectoryId(DirectoryIdTranslator.toProto(directory.directoryId()))
-                        .setSameBoot(directory.sameBoot());
-        directory.brokerEpoch().ifPresent(registration::setStoredBrokerEpoch);
-        directory
-                .cleanMark()
-                .map(CleanShutdownMarker::brokerEpoch)
-                .ifPresent(registration::setCleanShutdownEpoch);
-        RegisterBroker.Builder builder =
-                RegisterBroker.newBuilder()
-                        .setClusterId(directory.clusterId().orElse(""))
-                        .setBrokerId(identity.brokerId())
-                        .setIncarnationId(
-                                DirectoryIdTranslator.toProto(
-                                        new DirectoryId(identity.incarnationId())))
-                        .setRack(identity.rack().orElse(""))
-                        .addDirectories(registration)
-                        .setMinFeatureLevel(FeatureLevel.SERVED)
-                        .setMaxFeatureLevel(FeatureLevel.MAX)
-                        .setSoftwareVersion(identity.softwareVersion())
-                        .setMaxBrokerReplicas(identity.limits().broker())
-                        .setMaxClusterReplicas(identity.limits().cluster())
-                        .putAllTopicDefaults(identity.topicDefaults().toStore(Map.of()))
-                        .setReplacesBrokerEpoch(replaces.orElse(0));
-        identity.endpoints()
-                .forEach(endpoint -> builder.addEndpoints(EndpointTranslator.toProto(endpoint)));
-        return builder.build();
     }
 
     private static Map<Integer, HostPort> controllers(SessionResponse response) {
@@ -415,17 +372,7 @@ public final class BrokerLifecycle implements ControllerContact, AutoCloseable {
         if (!registered.isDone() && !store(response)) {
             return;
         }
-        // The medians are relative to the last heartbeat, so they are void after a pause or a step.
-        long roundTripMs = Math.abs(clock.systemMs() - reportedTimeMs);
-        if (response.hasClocks() && roundTripMs <= ClusterClock.TOLERANCE_MS / 2) {
-            clock.follow(
-                    response.getClocks().getLowerLeadMs(),
-                    response.getClocks().getUpperLeadMs(),
-                    roundTripMs);
-            LeftOutTime others = response.getClocks().getLeftOut();
-            clock.retention()
-                    .inherit(new RetentionClock.LeftOut(others.getTotalMs(), others.getAgeMs()));
-        }
+        heartbeats.followClocks(response);
         if (fenced && !response.getFenced()) {
             unfencedIndex = response.getCommitIndex();
         }
@@ -483,7 +430,7 @@ public final class BrokerLifecycle implements ControllerContact, AutoCloseable {
             return;
         }
         channels.isNotActive(controller, said);
-        if (mayPass(status) || isToldAnotherRegistration(said)) {
+        if (mayPass(status) || (!registered.isDone() && registration.learnsWhatToReplace(said))) {
             tell(
                     "the session with controller %s ended: %s, %s"
                             .formatted(
@@ -492,34 +439,8 @@ public final class BrokerLifecycle implements ControllerContact, AutoCloseable {
                                     status.getDescription()));
             later(BACK_OFF, this::connect);
         } else {
-            refused.accept(
-                    "controller "
-                            + controller
-                            + " refuses this broker, whose data is in "
-                            + directory.path()
-                            + ": "
-                            + status.getDescription()
-                            + (needsMigration(status) ? ". " + adviceInOlderCluster() : ""));
+            refused.accept(registration.explainRefusal(controller, status));
         }
-    }
-
-    /**
-     * Advises against a second migration if this node has had one. The abandoned log of its
-     * controller could win the election, and replace the history of the others.
-     */
-    private String adviceInOlderCluster() {
-        return directory.clusterId().isPresent() && directory.formatVersion() >= FeatureLevel.SERVED
-                ? "This node was migrated, but its cluster has been rolled back since. Put this node's copy back too, or empty its data directory. Do not upgrade the others before that"
-                : FeatureLevel.MIGRATION_STEPS;
-    }
-
-    /**
-     * Returns whether the controller of an earlier release refuses this broker's lowest level. All
-     * of them begin with these words, and none gives a reason code.
-     */
-    private static boolean needsMigration(Status refusal) {
-        return String.valueOf(refusal.getDescription())
-                .matches("the cluster is at feature level [1-4],.*");
     }
 
     /**
@@ -563,25 +484,6 @@ public final class BrokerLifecycle implements ControllerContact, AutoCloseable {
     }
 
     /**
-     * Returns whether the controller refused the registration because another one must be replaced,
-     * and stores that one for the next attempt. A process must name the registration that it
-     * replaces, so that a late message of a dead process replaces nothing (P1).
-     */
-    private boolean isToldAnotherRegistration(Optional<LogFailure> said) {
-        OptionalLong present =
-                said.filter(failure -> failure.error() == LogError.STALE_EPOCH)
-                        .map(failure -> failure.metadata().get("current_epoch"))
-                        .filter(epoch -> epoch.matches("[0-9]{1,18}"))
-                        .map(epoch -> OptionalLong.of(Long.parseLong(epoch)))
-                        .orElse(OptionalLong.empty());
-        if (registered.isDone() || present.isEmpty() || present.equals(replaces)) {
-            return false;
-        }
-        replaces = present;
-        return true;
-    }
-
-    /**
      * Returns whether another attempt may succeed. ABORTED means that another process has
      * registered as this broker, and the two must not replace each other in turns (P2).
      */
@@ -600,29 +502,7 @@ public final class BrokerLifecycle implements ControllerContact, AutoCloseable {
         if (stream == null || unanswered || closed) {
             return;
         }
-        Health now = health.get();
-        reportedTimeMs = clock.systemMs();
-        Heartbeat.Builder heartbeat =
-                Heartbeat.newBuilder()
-                        .setApplied(MetadataTranslator.toProto(cluster.image().version()))
-                        .setRecovered(now.recovered())
-                        .setApplying(now.applying())
-                        .setReadOnly(now.readOnly())
-                        .setDiskHung(now.diskHung())
-                        .setWallTimeMs(reportedTimeMs)
-                        .setShuttingDown(leaving);
-        clock.retention()
-                .leftOut()
-                .ifPresent(own ->
-                        heartbeat
-                                .getLeftOutBuilder()
-                                .setTotalMs(own.totalMs())
-                                .setAgeMs(own.ageMs()));
-        now.slowDirectories()
-                .forEach(id -> heartbeat.addSlowDirectoryIds(DirectoryIdTranslator.toProto(id)));
-        now.offlineDirectories()
-                .forEach(id -> heartbeat.addOfflineDirectoryIds(DirectoryIdTranslator.toProto(id)));
-        heartbeat.addAllUnreachableBrokerIds(now.unreachableBrokers());
+        Heartbeat heartbeat = heartbeats.next(health.get(), leaving);
         unanswered = true;
         asked.addAll(questions);
         questions.clear();
