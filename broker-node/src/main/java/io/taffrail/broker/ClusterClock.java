@@ -32,10 +32,10 @@ public final class ClusterClock {
 
     public ClusterClock(Clock system) {
         this.system = system;
-        this.retention = new RetentionClock(forDeletions());
+        this.retention = new RetentionClock(forDeadlines());
     }
 
-    /** Returns the clock of {@link #forDeletions} without its jumps. */
+    /** Returns the clock of {@link #forDeadlines} without its jumps. */
     public RetentionClock retention() {
         return retention;
     }
@@ -80,9 +80,10 @@ public final class ClusterClock {
     }
 
     /**
-     * Returns the clock of the lower median. Of two brokers that disagree, the earlier one counts.
+     * Returns the clock of the lower median, for deletions and due times. Of two brokers that
+     * disagree, the earlier one counts, because both may be late but never early.
      */
-    public Clock forDeletions() {
+    public Clock forDeadlines() {
         return shiftedBy(() -> deletionLeadMs);
     }
 

@@ -18,7 +18,7 @@ class ClusterClockTest {
     private List<Long> after(long lowerLeadMs, long upperLeadMs) {
         clock.follow(lowerLeadMs, upperLeadMs, 0);
         return List.of(
-                clock.forDeletions().wallMs() - system.wallMs(),
+                clock.forDeadlines().wallMs() - system.wallMs(),
                 clock.forAppends().wallMs() - system.wallMs());
     }
 

@@ -87,7 +87,7 @@ final class CoordinatedQueues implements QueueCoordinator {
     }
 
     private DecisionTime now() {
-        return new DecisionTime(rounds.ms(), environment.clock().wallMs(), OptionalLong.empty());
+        return new DecisionTime(rounds.ms(), environment.dueClock().wallMs(), OptionalLong.empty());
     }
 
     // Requests
@@ -425,7 +425,7 @@ final class CoordinatedQueues implements QueueCoordinator {
             TaskGrant last = queues.lastGrant();
             rounds.afterCommit(() -> queues.onCommitted(last), why -> {});
         }
-        rounds.begin(QueueRecords.batches(records, now.wallMs()));
+        rounds.begin(QueueRecords.batches(records, environment.clock().wallMs()));
         return true;
     }
 

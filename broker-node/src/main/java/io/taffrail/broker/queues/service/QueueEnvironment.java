@@ -26,4 +26,5 @@ record QueueEnvironment(
         QueueReports reports,
         BooleanSupplier isDiskFull,
         ScheduledExecutorService timer,
-        Clock clock) {}
+        Clock clock,
+        Clock dueClock) {}

@@ -44,6 +44,7 @@ public final class QueueService {
      *
      * @param workers runs tasks that need much CPU, and streams that belong to no event loop
      * @param timer short tasks that do not block
+     * @param dueClock decides which tasks are due, and may be behind {@code clock} (P16)
      * @param largestBatchBytes maximum size of a batch that fits into a request
      * @param maxBytes limit for the memory of all queues
      * @param isDiskFull tells without blocking whether the logs of coordinators have no room
@@ -58,6 +59,7 @@ public final class QueueService {
             Executor workers,
             ScheduledExecutorService timer,
             Clock clock,
+            Clock dueClock,
             Supplier<UUID> newId,
             int largestBatchBytes,
             long maxBytes,
@@ -88,7 +90,8 @@ public final class QueueService {
                         new QueueReports(environment.maxBytes()),
                         environment.isDiskFull(),
                         environment.timer(),
-                        environment.clock());
+                        environment.clock(),
+                        environment.dueClock());
     }
 
     /** Returns the reader of the queues in one log of {@code __groups}. */

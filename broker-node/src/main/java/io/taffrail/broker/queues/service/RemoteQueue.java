@@ -207,7 +207,7 @@ record RemoteQueue(
         }
         record.map(found -> new TaskContent(own.getTopic(), found))
                 .ifPresent(content -> {
-                    long nowMs = environment.clock().wallMs();
+                    long nowMs = environment.dueClock().wallMs();
                     long delayMs = job.hasLetter() ? 0 : settings.getDelayMs();
                     long dueMs =
                             Math.max(

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.queues;
 
+import io.taffrail.api.v1.TakeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -146,10 +147,42 @@ final class HoldScenarioTest {
     @ParameterizedTest
     @ValueSource(ints = {0, 1, 2})
     void aReminderStaysDelayedWhileOneClockIsAhead(int wrong) {
+        scheduleForTomorrow();
+
+        fleet.brokers().get(wrong).clock().step(DAY.multipliedBy(3));
+        await("health names the clock", () -> health().contains("clock of broker " + wrong));
+
+        requireDelayed();
+    }
+
+    @ParameterizedTest
+    @CsvSource({"0, 1", "1, 0", "1, 2", "2, 1"})
+    void aReminderStaysDelayedIfTheWrongClockStartsBesideOnlyOneOther(int wrong, int missing) {
+        scheduleForTomorrow();
+        fleet.brokers().get(missing).kill();
+        await("it is fenced", () -> fleet.image().broker(missing).orElseThrow().fenced());
+        fleet.controller().kill(); // which forgets its vote
+        fleet.controller().start();
+
+        SimBroker broker = fleet.brokers().get(wrong);
+        broker.kill();
+        broker.clock().step(DAY.multipliedBy(3));
+        broker.start();
+        await("it is ready", broker::isReady);
+        SimBroker other = fleet.brokers().get(3 - wrong - missing);
+        other.kill(); // so that the wrong one coordinates
+        await("it is fenced", () -> fleet.image().broker(other.id()).orElseThrow().fenced());
+        other.start();
+        await("it is ready", other::isReady);
+        world.scheduler().runFor(SOME_PASSES);
+
+        requireDelayed();
+    }
+
+    private void scheduleForTomorrow() {
         create("mail", Map.of());
         createPausedQueue();
-        SimBroker broker = fleet.brokers().get(wrong);
-        String dueMs = Long.toString(broker.clock().wallMs() + DAY.toMillis());
+        String dueMs = Long.toString(fleet.brokers().getFirst().clock().wallMs() + DAY.toMillis());
         AppendRequest.Builder reminder =
                 AppendRequest.newBuilder().setTopic("mail").setPartition(0);
         reminder.addRecordsBuilder()
@@ -157,10 +190,9 @@ final class HoldScenarioTest {
                 .setKey("taffrail-deliver-at")
                 .setValue(ByteString.copyFromUtf8(dueMs));
         call(() -> LogServiceGrpc.newFutureStub(channel()).append(reminder.build()));
+    }
 
-        broker.clock().step(DAY.multipliedBy(3));
-        await("health names the clock", () -> health().contains("clock of broker " + wrong));
-
+    private void requireDelayed() {
         assertThat(
                         call(() ->
                                         queues().listTasks(
@@ -170,6 +202,11 @@ final class HoldScenarioTest {
                                 .getTasks(0)
                                 .hasDueTimeMs())
                 .isTrue();
+        ControlQueueRequest resume =
+                ControlQueueRequest.newBuilder().setQueue(QUEUE).setPaused(false).build();
+        call(() -> queues().controlQueue(resume));
+        TakeRequest take = TakeRequest.newBuilder().setQueue(QUEUE).setWaitMs(2_000).build();
+        assertThat(call(() -> queues().take(take)).getTasksList()).isEmpty();
     }
 
     @Test
