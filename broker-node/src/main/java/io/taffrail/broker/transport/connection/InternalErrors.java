@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.transport.connection;
 
+import java.util.concurrent.RejectedExecutionException;
+import io.taffrail.api.StatusTranslator;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
 import io.taffrail.model.Futures;
@@ -10,8 +12,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Answers to calls whose handler threw an exception. A {@link StatusRuntimeException} is sent to
- * the client unchanged. Any other exception is a bug: the client gets a number, and the log has the
- * stack trace under the same number.
+ * the client unchanged, and threads that accept no more work mean that the broker stops. Any other
+ * exception is a bug: the client gets a number, and the log has the stack trace under that number.
  */
 public final class InternalErrors {
     private static final Logger LOG = LoggerFactory.getLogger(InternalErrors.class);
@@ -23,6 +25,9 @@ public final class InternalErrors {
         Throwable cause = Futures.causeOf(thrown);
         if (cause instanceof StatusRuntimeException decided) {
             return decided;
+        }
+        if (cause instanceof RejectedExecutionException) { // also from gRPC, for a late answer
+            return StatusTranslator.toException(ConnectionLifetimes.shuttingDown());
         }
         String id = Long.toHexString(ThreadLocalRandom.current().nextLong());
         LOG.error("a call of {} failed with internal error {}", method, id, cause);
