@@ -337,6 +337,11 @@ public final class ControllerNode implements AutoCloseable {
         return controller.describe();
     }
 
+    /** Calls {@link ControllerServices#onServerClosing}. */
+    public void onServerClosing() {
+        controller.onServerClosing();
+    }
+
     /** Calls {@link ControllerServices#onServerStalled}. */
     public void onServerStalled() {
         controller.onServerStalled();

@@ -142,6 +142,7 @@ public final class Node implements AutoCloseable {
             api.registerMetrics(registry);
             watchBudgets(connections);
             controller.ifPresent(each -> api.whileStalled(each::onServerStalled));
+            controller.ifPresent(each -> started.add(each::onServerClosing));
             http =
                     HttpEndpoints.start(
                             config.listen().http(),
@@ -446,10 +447,19 @@ public final class Node implements AutoCloseable {
             if (newController) {
                 each.reachController().join(); // before writes pause for its decision
             }
-            each.stopSteps(() -> kafka.ifPresent(KafkaPortLifecycle::finishStop), api::close)
+            each.stopSteps(() -> kafka.ifPresent(KafkaPortLifecycle::finishStop), this::closeApi)
                     .forEach(step -> step.get().join());
         });
         close();
+    }
+
+    /**
+     * Hands the controller's role over again, because this node may have been elected meanwhile.
+     */
+    private void closeApi() {
+        controller.ifPresent(each -> each.handOver().join());
+        controller.ifPresent(ControllerNode::onServerClosing);
+        api.close();
     }
 
     /** Stops the node without handing over leaderships and without the mark of a clean stop. */

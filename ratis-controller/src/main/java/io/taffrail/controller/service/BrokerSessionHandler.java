@@ -60,6 +60,7 @@ final class BrokerSessionHandler {
     private final Map<Integer, BrokerSessionStream> streams = new HashMap<>();
     private final Set<Integer> fencing = new HashSet<>();
     private final List<Integer> awaitingLog = new ArrayList<>(); // a broker id for each request
+    private volatile boolean isDeaf;
 
     BrokerSessionHandler(
             Supplier<String> clusterId,
@@ -123,6 +124,9 @@ final class BrokerSessionHandler {
 
     /** Fences silent brokers and probes those without a session. Must be called often. */
     void tick() {
+        if (isDeaf) {
+            return;
+        }
         MetadataImage image = proposer.state().image();
         awaitingLog.forEach(brokerId -> sessions.excuse(brokerId, clock.nanoTime()));
         for (BrokerEntry broker : sessions.due(image, clock.nanoTime())) {
@@ -131,6 +135,11 @@ final class BrokerSessionHandler {
             }
         }
         image.brokers().forEach(this::lookFor);
+    }
+
+    /** Fences nobody from now on, because no heartbeat can arrive (P11). Any thread. */
+    void onServerClosing() {
+        isDeaf = true;
     }
 
     /** Ignores all silence until now, because heartbeats could not reach this thread (P6). */

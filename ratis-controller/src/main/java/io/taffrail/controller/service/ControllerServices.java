@@ -175,6 +175,11 @@ public final class ControllerServices implements AutoCloseable {
         sessions.run(sessions::excuseAll);
     }
 
+    /** Called before the server of the services closes for good. */
+    public void onServerClosing() {
+        sessions.onServerClosing();
+    }
+
     /** Returns the services. The node serves them on its API port. */
     public List<BindableService> services() {
         return services;

@@ -13,10 +13,10 @@ import io.taffrail.api.internal.v1.SessionResponse;
 import io.taffrail.controller.decide.MetadataCommand;
 import io.taffrail.controller.ratis.BrokerCommandTranslator;
 import io.taffrail.controller.service.ClusterMaintenanceTest.LocalLog;
-import io.taffrail.model.Clock;
 import io.taffrail.model.TopicId;
 import io.taffrail.model.cluster.DirectoryId;
 import io.taffrail.model.cluster.FeatureLevel;
+import io.taffrail.testsupport.SimulatedClock;
 import io.taffrail.testsupport.StreamStub;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -24,17 +24,20 @@ import java.util.List;
 import java.util.TreeMap;
 import java.util.UUID;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BrokerSessionHandlerTest {
     private static final DirectoryId OLD = new DirectoryId(new UUID(1, 1));
     private static final DirectoryId NEW = new DirectoryId(new UUID(1, 2));
 
+    private final SimulatedClock clock = new SimulatedClock();
     private final LocalLog log = new LocalLog();
     private final BrokerSessionHandler duties =
             new BrokerSessionHandler(
                     () -> "cluster",
                     log,
-                    Clock.SYSTEM,
+                    clock,
                     new BrokerLivenessTracker(Duration.ofSeconds(9), Duration.ofSeconds(1)),
                     Runnable::run,
                     Runnable::run,
@@ -115,6 +118,26 @@ class BrokerSessionHandlerTest {
         assertThatThrownBy(() -> duties.register(null, previous))
                 .hasMessageStartingWith("FAILED_PRECONDITION")
                 .hasMessageContaining("broker 1 still runs version 1.1.0");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void silenceFencesABrokerUnlessTheControllersOwnServerIsClosed(boolean isClosed) {
+        assertThat(log.propose(BrokerCommandTranslator.toModel(registration(OLD)))).isCompleted();
+        long epoch = log.state().image().broker(1).orElseThrow().brokerEpoch();
+        assertThat(log.propose(new MetadataCommand.UnfenceBroker(1, epoch, log.term())))
+                .isCompleted();
+        duties.begin();
+
+        if (isClosed) {
+            duties.onServerClosing();
+        }
+        for (int i = 0; i < 200; i++) {
+            clock.advance(Duration.ofMillis(100));
+            duties.tick();
+        }
+
+        assertThat(log.state().image().broker(1).orElseThrow().fenced()).isEqualTo(!isClosed);
     }
 
     /** An operator can unregister a broker as soon as its process has ended. */
