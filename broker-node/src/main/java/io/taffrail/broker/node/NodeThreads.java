@@ -16,6 +16,7 @@ import java.util.concurrent.ExecutionException;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Future;
 import java.util.concurrent.LinkedBlockingQueue;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.ScheduledFuture;
 import java.util.concurrent.ScheduledThreadPoolExecutor;
@@ -24,6 +25,7 @@ import java.util.concurrent.ThreadPoolExecutor;
 import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
 
 /**
  * Threads of a node other than the event loops of its API server.
@@ -172,11 +174,15 @@ final class NodeThreads implements AutoCloseable {
         try {
             task.run();
         } catch (Throwable e) {
-            LOG.error(
-                    "a periodic task failed on thread {}; it runs again at its next time",
-                    Thread.currentThread().getName(),
-                    e);
+            report("a periodic task failed on thread {}; it runs again at its next time", e);
         }
+    }
+
+    /** No pool has a limit, so only one that is stopping rejects a task. That is no error. */
+    private static void report(String message, Throwable thrown) {
+        LOG.atLevel(thrown instanceof RejectedExecutionException ? Level.DEBUG : Level.ERROR)
+                .setCause(thrown)
+                .log(message, Thread.currentThread().getName());
     }
 
     /**
@@ -188,10 +194,7 @@ final class NodeThreads implements AutoCloseable {
             try {
                 future.get();
             } catch (ExecutionException e) {
-                LOG.error(
-                        "a task failed on thread {}",
-                        Thread.currentThread().getName(),
-                        e.getCause());
+                report("a task failed on thread {}", e.getCause());
             } catch (InterruptedException e) {
                 Thread.currentThread().interrupt();
             }
