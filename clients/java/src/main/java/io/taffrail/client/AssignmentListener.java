@@ -20,7 +20,7 @@ public interface AssignmentListener {
     default void onAssigned(Set<PartitionRef> partitions) {}
 
     /**
-     * Called when partitions move to another member, and when the consumer closes. {@link
+     * Called when partitions move to another member, and when their owner closes. {@link
      * GroupConsumer#poll} returns no more of their records. The next owner starts once all returned
      * records are committed, and at the latest after {@link GroupConsumerSettings#releaseTimeout}.
      * So with manual commits, finish these records soon and commit them, here or later. Here, name

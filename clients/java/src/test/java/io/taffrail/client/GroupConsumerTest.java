@@ -297,6 +297,20 @@ class GroupConsumerTest {
     }
 
     @Test
+    void closeDoesNotRevokeAPartitionThatWasLostAfterTheLastPoll() throws Exception {
+        cluster.createTopic("t", 1);
+        store(P0, 0, 10);
+        GroupConsumer consumer = consumer(manual().withListener(listener));
+        consumer.poll(LONG);
+        groups.takeAll("~1");
+        Conditions.await("the loss", () -> consumer.stats().lostPartitions() == 1);
+
+        consumer.close();
+
+        assertThat(events).containsExactly("assigned [t-0]", "lost [t-0]");
+    }
+
+    @Test
     void keepsItsPartitionsWhenStreamsBreak() {
         cluster.createTopic("t", 2);
         GroupConsumer consumer = consumer(GroupConsumerSettings.defaults().withListener(listener));

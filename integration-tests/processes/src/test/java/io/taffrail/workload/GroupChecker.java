@@ -6,6 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
@@ -19,7 +20,7 @@ final class GroupChecker {
     private final NavigableSet<Long> unprocessed;
     private final BiConsumer<Kind, String> found;
     private final Set<String> owners = new HashSet<>();
-    private final Map<String, String> successors = new TreeMap<>(); // of members that still own
+    private final Map<String, String> successors = new TreeMap<>(); // until the loss is known
 
     /**
      * Creates a checker.
@@ -43,15 +44,16 @@ final class GroupChecker {
     private void check(GroupEvent event) {
         String member = event.member();
         if (event instanceof GroupEvent.Assigned) {
+            Optional.ofNullable(successors.remove(member))
+                    .ifPresent(successor -> twoOwners(member, successor));
             owners.forEach(owner -> successors.put(owner, member));
             owners.add(member);
         } else if (event instanceof GroupEvent.Processed processed) {
             checkRecord(member, processed.place().offset());
         } else {
             owners.remove(member);
-            String successor = successors.remove(member);
-            if (successor != null && event instanceof GroupEvent.Revoked) {
-                twoOwners(member, successor);
+            if (event instanceof GroupEvent.Lost) { // also if it learns that after a revocation
+                successors.remove(member);
             }
         }
     }

@@ -45,6 +45,7 @@ class GroupCheckerTest {
     void acceptsHandOversAndRepetitionsAfterALoss() {
         assertThat(check("a+ a0 a- b+ b1 b2")).isEmpty();
         assertThat(check("a+ a0 b+ b0 a1 a! b1 b2")).isEmpty();
+        assertThat(check("a+ a0 b+ b0 a- a! b1 b2")).isEmpty();
     }
 
     @Test
@@ -55,6 +56,7 @@ class GroupCheckerTest {
     @Test
     void findsTwoOwners() {
         assertThat(check("a+ a0 b+ a- b1 b2")).containsExactly(Kind.TWO_OWNERS);
+        assertThat(check("a+ a0 b+ a- b1 b- a+ a2 a!")).containsExactly(Kind.TWO_OWNERS);
         assertThat(check("a+ b+ b0 b1 b2")).containsExactly(Kind.TWO_OWNERS);
         assertThat(check("a+ a0 a- b+ a1 b1 b2")).containsExactly(Kind.TWO_OWNERS);
     }

@@ -58,7 +58,10 @@ public final class GroupReader implements AutoCloseable, AssignmentListener {
 
     private void oneLife() {
         GroupConsumerSettings settings = GroupConsumerSettings.defaults().withListener(this);
-        try (GroupConsumer consumer = client.newGroupConsumer(topic, List.of(topic), settings)) {
+        GroupConsumer consumer = client.newGroupConsumer(topic, List.of(topic), settings);
+        Set<PartitionRef> owned;
+        long lostBefore;
+        try (consumer) {
             long left = lifeRecords;
             while (!stopping && left > 0) {
                 for (ConsumerRecord record : consumer.poll(LOOK_EVERY)) {
@@ -69,7 +72,12 @@ public final class GroupReader implements AutoCloseable, AssignmentListener {
                 }
                 LockSupport.parkNanos(LOOK_EVERY.toNanos()); // else it commits every record
             }
+            owned = consumer.assignment();
+            lostBefore = consumer.stats().lostPartitions();
             var _ = consumer.commitAsync(); // leaving stores the positions too
+        }
+        if (consumer.stats().lostPartitions() > lostBefore) { // it has learned that while leaving
+            onLost(owned);
         }
     }
 

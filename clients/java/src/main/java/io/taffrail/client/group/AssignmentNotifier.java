@@ -49,8 +49,12 @@ record AssignmentNotifier(
         }
     }
 
-    /** Gives the application a chance to commit before the consumer leaves. */
+    /** Gives the application a chance to commit what it still owns before the consumer leaves. */
     void revokeAll() {
+        Set<PartitionRef> lost = readerAssignment.lose(positions.takeLost());
+        if (!lost.isEmpty()) {
+            listener.onLost(lost);
+        }
         Set<PartitionRef> partitions = new LinkedHashSet<>(readerAssignment.assigned());
         if (!partitions.isEmpty()) {
             listener.onRevoked(partitions);

@@ -76,7 +76,8 @@ final class MemberAssignmentState {
         return new Change(lost, newlyRevoked, stopped, addMissing(wanted, read));
     }
 
-    private Set<PartitionRef> lose(List<GrantedPosition> grants) {
+    /** Returns the partitions to report as lost. */
+    Set<PartitionRef> lose(List<GrantedPosition> grants) {
         Set<PartitionRef> lost = new LinkedHashSet<>();
         for (GrantedPosition each : grants) {
             PartitionRef partition = ref(each);

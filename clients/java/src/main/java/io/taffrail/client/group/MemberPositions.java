@@ -221,6 +221,13 @@ final class MemberPositions {
         return Optional.of(now);
     }
 
+    /** Returns the lost partitions alone, which {@link #takeChange} then leaves out. */
+    synchronized List<GrantedPosition> takeLost() {
+        List<GrantedPosition> taken = List.copyOf(lost);
+        lost.clear();
+        return taken;
+    }
+
     /** Lets the next {@link #takeChange} return the assignment again. */
     synchronized void lookAgain() {
         changed = true;

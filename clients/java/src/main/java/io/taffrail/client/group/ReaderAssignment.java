@@ -74,6 +74,11 @@ final class ReaderAssignment {
         return change;
     }
 
+    /** Returns the partitions to report as lost. For a reader that is closing. */
+    synchronized Set<PartitionRef> lose(List<GrantedPosition> grants) {
+        return assignments.lose(grants);
+    }
+
     private static StartFrom start(GrantedPosition position) {
         return new StartFrom.AtOffset(
                 position.position().offset(),
