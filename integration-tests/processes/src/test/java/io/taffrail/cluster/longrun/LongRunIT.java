@@ -425,7 +425,7 @@ class LongRunIT {
         Usage usage = new Usage(RETENTION.plusMinutes(1));
         do {
             for (Fault fault : faults(PAUSES)) {
-                survive(fault, traffic);
+                check(() -> survive(fault, traffic));
                 usage.sample(cluster, store());
             }
         } while (Instant.now().isBefore(end));
