@@ -38,6 +38,9 @@ import java.util.concurrent.atomic.AtomicReference;
  * generation has changed during the search.
  */
 final class LogReader {
+    /** Least that a segment counts for in {@link #scrub}, because opening it takes time too. */
+    private static final int SCRUBBED_FILE_BYTES = 64 << 10;
+
     /**
      * Buffer that all logs reuse for verification. Scrubbing alone would allocate 4 MiB a second.
      */
@@ -354,8 +357,12 @@ final class LogReader {
         }
         return switch (readVerified(from, endOffset, maxBytes)) {
             case LogSlice slice -> {
+                long leftBytes = maxBytes - Math.max(slice.bytes(), SCRUBBED_FILE_BYTES);
                 slice.close();
-                yield slice.nextOffset() > from ? slice.nextOffset() : endOffset;
+                long next = slice.nextOffset() > from ? slice.nextOffset() : endOffset;
+                yield leftBytes >= SCRUBBED_FILE_BYTES && next < endOffset
+                        ? scrub(next, endOffset, (int) leftBytes)
+                        : next;
             }
             case Damaged damaged -> damaged.damage().endOffset();
             case OutOfRange _ -> log.logStartOffset();

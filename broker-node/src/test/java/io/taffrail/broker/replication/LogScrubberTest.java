@@ -26,6 +26,8 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests the order, the stored position and the pace of the background verification. */
 class LogScrubberTest {
+    private static final int SEGMENTS_PER_STEP = 16;
+
     @TempDir private Path data;
     private final List<PartitionLog> logs = new ArrayList<>();
 
@@ -36,8 +38,8 @@ class LogScrubberTest {
         }
     }
 
-    /** Creates a log with a segment for each entry, so that each takes a step of its own. */
-    private PartitionLog log(String topic, int entries) throws IOException {
+    /** Creates a log of small segments, whose verification takes a number of steps. */
+    private PartitionLog log(String topic, int steps) throws IOException {
         PartitionLog log =
                 FakePartitionLeader.open(
                                 data,
@@ -46,12 +48,12 @@ class LogScrubberTest {
                                 1)
                         .log();
         logs.add(log);
-        append(log, entries);
+        append(log, steps);
         return log;
     }
 
-    private static void append(PartitionLog log, int entries) throws IOException {
-        for (int i = 0; i < entries; i++) {
+    private static void append(PartitionLog log, int steps) throws IOException {
+        for (int i = 0; i < steps * SEGMENTS_PER_STEP; i++) {
             var _ =
                     log.appendAsLeader(
                             new RecordBatchBuilder(Compression.NONE)
@@ -102,6 +104,15 @@ class LogScrubberTest {
         append(growing, 5);
 
         assertThat(round.advance()).isFalse();
+        assertThat(last.damage()).hasSize(1);
+    }
+
+    @Test
+    void smallSegmentsShareATurn() throws IOException {
+        log("a", 2);
+        PartitionLog last = damaged("b");
+
+        assertThat(start().advance()).isFalse();
         assertThat(last.damage()).hasSize(1);
     }
 
