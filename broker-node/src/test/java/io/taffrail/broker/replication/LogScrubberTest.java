@@ -38,8 +38,8 @@ class LogScrubberTest {
         }
     }
 
-    /** Creates a log of small segments, whose verification takes a number of steps. */
-    private PartitionLog log(String topic, int steps) throws IOException {
+    /** Creates a log with a segment for each entry. */
+    private PartitionLog log(String topic, int entries) throws IOException {
         PartitionLog log =
                 FakePartitionLeader.open(
                                 data,
@@ -48,12 +48,12 @@ class LogScrubberTest {
                                 1)
                         .log();
         logs.add(log);
-        append(log, steps);
+        append(log, entries);
         return log;
     }
 
-    private static void append(PartitionLog log, int steps) throws IOException {
-        for (int i = 0; i < steps * SEGMENTS_PER_STEP; i++) {
+    private static void append(PartitionLog log, int entries) throws IOException {
+        for (int i = 0; i < entries; i++) {
             var _ =
                     log.appendAsLeader(
                             new RecordBatchBuilder(Compression.NONE)
@@ -77,7 +77,7 @@ class LogScrubberTest {
     @Test
     void aRestartContinuesInsideTheLog() throws IOException {
         PartitionLog last = damaged("b");
-        PartitionLog first = log("a", 4 * ScrubRound.TURNS_PER_STORE + 1);
+        PartitionLog first = log("a", 4 * ScrubRound.TURNS_PER_STORE * SEGMENTS_PER_STEP + 1);
         ScrubRound round = start();
         for (int turn = 0; turn < ScrubRound.TURNS_PER_STORE; turn++) {
             assertThat(round.advance()).isTrue();
@@ -96,12 +96,12 @@ class LogScrubberTest {
 
     @Test
     void neitherAGrowingLogNorAnUnreadableOneHoldsUpTheOthers() throws IOException {
-        PartitionLog growing = log("a", 5);
+        PartitionLog growing = log("a", 5 * SEGMENTS_PER_STEP);
         Files.delete(log("b", 2).directory().resolve("00000000000000000000.log"));
         PartitionLog last = damaged("c");
         ScrubRound round = start();
         assertThat(round.advance()).isTrue();
-        append(growing, 5);
+        append(growing, 5 * SEGMENTS_PER_STEP);
 
         assertThat(round.advance()).isFalse();
         assertThat(last.damage()).hasSize(1);
@@ -109,7 +109,7 @@ class LogScrubberTest {
 
     @Test
     void smallSegmentsShareATurn() throws IOException {
-        log("a", 2);
+        log("a", 2 * SEGMENTS_PER_STEP);
         PartitionLog last = damaged("b");
 
         assertThat(start().advance()).isFalse();

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.transport.connection;
 
-import java.util.concurrent.RejectedExecutionException;
-import io.taffrail.api.StatusTranslator;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
+import io.taffrail.api.StatusTranslator;
 import io.taffrail.model.Futures;
+import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadLocalRandom;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;

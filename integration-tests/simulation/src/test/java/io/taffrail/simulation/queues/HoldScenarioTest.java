@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.simulation.queues;
 
-import io.taffrail.api.v1.TakeRequest;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.within;
@@ -34,6 +33,7 @@ import io.taffrail.api.v1.QueueServiceGrpc;
 import io.taffrail.api.v1.QueueSettings;
 import io.taffrail.api.v1.ResetQueueRequest;
 import io.taffrail.api.v1.StartPosition;
+import io.taffrail.api.v1.TakeRequest;
 import io.taffrail.broker.backups.take.BackupPlan;
 import io.taffrail.broker.groups.service.GroupMetricsSource;
 import io.taffrail.logstore.files.FileSystem.OpenMode;
