@@ -258,6 +258,7 @@ final class TierBackupTest {
         assertThat(keys(".data")).isEqualTo(left);
 
         broker.kill();
+        cluster.runFor(Duration.ofSeconds(1)); // a faster restart counts as a second node (P2)
         bucket.refuseDeletes(key -> false);
         broker.start();
         cluster.require("the broker is ready", broker::isReady);
