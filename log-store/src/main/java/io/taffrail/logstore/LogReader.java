@@ -357,11 +357,11 @@ final class LogReader {
         }
         return switch (readVerified(from, endOffset, maxBytes)) {
             case LogSlice slice -> {
-                long leftBytes = maxBytes - Math.max(slice.bytes(), SCRUBBED_FILE_BYTES);
+                int leftBytes = maxBytes - Math.max(slice.bytes(), SCRUBBED_FILE_BYTES);
                 slice.close();
                 long next = slice.nextOffset() > from ? slice.nextOffset() : endOffset;
                 yield leftBytes >= SCRUBBED_FILE_BYTES && next < endOffset
-                        ? scrub(next, endOffset, (int) leftBytes)
+                        ? scrub(next, endOffset, leftBytes)
                         : next;
             }
             case Damaged damaged -> damaged.damage().endOffset();
