@@ -213,11 +213,7 @@ final class MemberPositions {
         changed = false;
         Assignment now =
                 new Assignment(
-                        List.copyOf(lost),
-                        state.owned(),
-                        state.revoked(),
-                        state.mayProcess(nowMs()));
-        lost.clear();
+                        takeLost(), state.owned(), state.revoked(), state.mayProcess(nowMs()));
         return Optional.of(now);
     }
 
