@@ -90,6 +90,8 @@ public final class PartitionLog implements AutoCloseable {
     private volatile BatchValidator validator;
     private final RecoveryReport recoveryReport;
     private final LogReader reader;
+    private final LogTimeSearch timeSearch;
+    private final LogScrubbing scrubbing;
     private final OpenLogSlices slices;
     private final LogDowntime downtime;
     private final LogDurability durability;
@@ -198,6 +200,8 @@ public final class PartitionLog implements AutoCloseable {
         this.downtime = downtimeBefore(environment.clock().wallMs(), recovered.segments());
         this.slices = new OpenLogSlices(environment.clock(), this::findsDamage, this::reportUse);
         this.reader = new LogReader(this, context, slices);
+        this.timeSearch = new LogTimeSearch(this, context, reader);
+        this.scrubbing = new LogScrubbing(this, reader);
         this.guard =
                 new LogGuard(
                         context.directory(),
@@ -831,7 +835,7 @@ public final class PartitionLog implements AutoCloseable {
     /** Returns the first visible record with a timestamp of at least {@code timestampMs}. */
     public Optional<TimedOffset> offsetOfTime(long timestampMs, Visibility visible)
             throws IOException {
-        return AbortIndex.reading(() -> reader.offsetOfTime(timestampMs, visible));
+        return AbortIndex.reading(() -> timeSearch.offsetOfTime(timestampMs, visible));
     }
 
     /**
@@ -839,7 +843,7 @@ public final class PartitionLog implements AutoCloseable {
      * visible.
      */
     public Optional<TimedOffset> offsetOfHighestTime(Visibility visible) throws IOException {
-        return AbortIndex.reading(() -> reader.offsetOfHighestTime(visible));
+        return AbortIndex.reading(() -> timeSearch.offsetOfHighestTime(visible));
     }
 
     /**
@@ -848,7 +852,7 @@ public final class PartitionLog implements AutoCloseable {
      * which is then no longer served. Data in the page cache is checked there and not on the disk.
      */
     public long scrub(long fromOffset, int maxBytes) throws IOException {
-        return reader.scrub(fromOffset, Math.min(durableEndOffset(), logEndOffset()), maxBytes);
+        return scrubbing.scrub(fromOffset, Math.min(durableEndOffset(), logEndOffset()), maxBytes);
     }
 
     /**
