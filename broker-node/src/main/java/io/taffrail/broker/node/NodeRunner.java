@@ -10,7 +10,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Consumer;
@@ -104,9 +103,6 @@ public final class NodeRunner {
         // A task that may fail without harm catches its own exceptions. An exception or error that
         // arrives here left work undone, and no other code will finish it.
         Thread.setDefaultUncaughtExceptionHandler((thread, thrown) -> {
-            if (ending.isDone() && thrown instanceof RejectedExecutionException) {
-                return; // the pools stop one after the other
-            }
             LOG.error("thread {} ended because of an unexpected failure", thread.getName(), thrown);
             die("thread " + thread.getName() + " ended: " + thrown, deathCause, ending);
         });

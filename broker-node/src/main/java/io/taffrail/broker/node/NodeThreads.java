@@ -100,7 +100,23 @@ final class NodeThreads implements AutoCloseable {
     }
 
     private static ThreadFactory named(String name) {
-        return new ThreadFactoryBuilder().setNameFormat(name + "-%d").setDaemon(true).build();
+        return new ThreadFactoryBuilder()
+                .setNameFormat(name + "-%d")
+                .setDaemon(true)
+                .setUncaughtExceptionHandler((thread, thrown) -> {
+                    if (isFailure(thrown)) {
+                        thread.getThreadGroup().uncaughtException(thread, thrown);
+                    }
+                })
+                .build();
+    }
+
+    /**
+     * Returns false for a rejected task. No pool has a limit, so only one that has stopped rejects.
+     * No order of stopping avoids that, because the pools hand tasks to each other in circles.
+     */
+    private static boolean isFailure(Throwable thrown) {
+        return !(thrown instanceof RejectedExecutionException);
     }
 
     /** Returns a scheduled executor with one thread, and more while it hangs. */
@@ -178,9 +194,8 @@ final class NodeThreads implements AutoCloseable {
         }
     }
 
-    /** No pool has a limit, so only one that is stopping rejects a task. That is no error. */
     private static void report(String message, Throwable thrown) {
-        LOG.atLevel(thrown instanceof RejectedExecutionException ? Level.DEBUG : Level.ERROR)
+        LOG.atLevel(isFailure(thrown) ? Level.ERROR : Level.DEBUG)
                 .setCause(thrown)
                 .log(message, Thread.currentThread().getName());
     }
