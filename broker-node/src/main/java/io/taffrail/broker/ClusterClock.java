@@ -25,17 +25,26 @@ public final class ClusterClock {
     private static final String ADVICE =
             "Correct the wrong clock. Until then, retention and jobs go by the time of most brokers, but this one checks tokens and certificates by its own";
 
+    /** Time after a start for which due times leave out the downtime, unless medians arrive. */
+    private static final Duration FIRST_DOUBT = Duration.ofMinutes(10);
+
+    /**
+     * Leads of the corrected clocks over the system clock.
+     *
+     * @param courseMs system time minus monotonic time when they were set
+     */
+    private record Leads(long deadlineMs, long appendMs, long courseMs) {}
+
     private final Clock system;
     private final RetentionClock retention;
-    private volatile long deletionLeadMs;
-    private volatile long appendLeadMs;
+    private volatile Optional<Leads> leads = Optional.empty(); // until the first medians
 
     public ClusterClock(Clock system) {
         this.system = system;
-        this.retention = new RetentionClock(forDeadlines());
+        this.retention = new RetentionClock(clockOf(this::deadlineMs));
     }
 
-    /** Returns the clock of {@link #forDeadlines} without its jumps. */
+    /** Returns the clock for deletions: that of {@link #forDueTimes} without its jumps. */
     public RetentionClock retention() {
         return retention;
     }
@@ -48,55 +57,100 @@ public final class ClusterClock {
     /**
      * Takes the leads of both medians of all brokers' clocks over this one. For one thread.
      *
+     * <p>The medians part when a vote is missing, so each corrected clock keeps its course, and
+     * moves only as far as it must to lie between them. At first there is no course. Then deadlines
+     * take the lower median and appends the upper one, so that jobs and deletions may be late, but
+     * never early.
+     *
      * @param roundTripMs time since the heartbeat. Its delay has made this clock seem earlier than
      *     it is, so the correction would overshoot, and jobs would run early
      */
     public void follow(long lowerLeadMs, long upperLeadMs, long roundTripMs) {
-        long lower = Math.abs(lowerLeadMs) > TOLERANCE_MS ? lowerLeadMs - roundTripMs : 0;
-        long upper = Math.abs(upperLeadMs) > TOLERANCE_MS ? upperLeadMs - roundTripMs : 0;
-        if (lower != 0 && deletionLeadMs == 0) {
-            LOG.warn("the system clock {}. {}", differenceOf(lower), ADVICE);
+        long lower = significant(lowerLeadMs) == 0 ? 0 : lowerLeadMs - roundTripMs;
+        long upper = significant(upperLeadMs) == 0 ? 0 : upperLeadMs - roundTripMs;
+        long courseMs = courseOf(system.wallMs());
+        Leads before = leads.orElse(new Leads(lower, upper, courseMs));
+        long stepMs = significant(courseMs - before.courseMs);
+        boolean wasRight = difference().isEmpty();
+        leads =
+                Optional.of(
+                        new Leads(
+                                Math.clamp(significant(before.deadlineMs - stepMs), lower, upper),
+                                Math.clamp(significant(before.appendMs - stepMs), lower, upper),
+                                courseMs));
+        if (wasRight) {
+            difference().ifPresent(text -> LOG.warn("the system clock {}. {}", text, ADVICE));
         }
-        deletionLeadMs = lower;
-        // The medians part when a voter is missing. That must not undo a correction.
-        appendLeadMs = Math.max(lower, Math.min(appendLeadMs, upper));
     }
 
-    private static String differenceOf(long leadMs) {
-        return "is %d s %s those of other brokers"
-                .formatted(Math.abs(leadMs) / 1000, leadMs > 0 ? "behind" : "ahead of");
+    private static long significant(long differenceMs) {
+        return Math.abs(differenceMs) > TOLERANCE_MS ? differenceMs : 0;
+    }
+
+    private long courseOf(long systemMs) {
+        return systemMs - system.nanoTime() / 1_000_000;
+    }
+
+    /** Returns the size of a step of the system clock that the brokers have not yet voted on. */
+    private long stepMs(Leads known, long systemMs) {
+        return significant(courseOf(systemMs) - known.courseMs);
+    }
+
+    private long deadlineMs() {
+        long systemMs = system.wallMs();
+        Leads known = leads.orElse(null);
+        return known == null ? systemMs : systemMs - stepMs(known, systemMs) + known.deadlineMs;
+    }
+
+    private long appendMs() {
+        long systemMs = system.wallMs();
+        Leads known = leads.orElse(null);
+        if (known == null) {
+            return systemMs;
+        }
+        long stepMs = stepMs(known, systemMs);
+        // The end of a laptop's sleep is a step ahead, and a late stamp loses nothing.
+        return known.appendMs == 0 && stepMs > 0 ? systemMs : systemMs - stepMs + known.appendMs;
+    }
+
+    private Optional<String> difference() {
+        return leads.filter(known -> known.deadlineMs != 0 || known.appendMs != 0)
+                .map(known -> {
+                    long leadMs = known.deadlineMs != 0 ? known.deadlineMs : known.appendMs;
+                    boolean isOutvoted = significant(known.appendMs - known.deadlineMs) == 0;
+                    return "is %d s %s %s"
+                            .formatted(
+                                    Math.abs(leadMs) / 1000,
+                                    leadMs > 0 ? "behind" : "ahead of",
+                                    isOutvoted
+                                            ? "those of other brokers"
+                                            : "another broker's, and no majority says which is right");
+                });
     }
 
     /** Returns the notice for health while the system clock is overruled. */
     public Optional<HealthProblem> notice(int brokerId) {
-        long leadMs = deletionLeadMs;
-        return leadMs == 0
-                ? Optional.empty()
-                : Optional.of(
+        return difference()
+                .map(text ->
                         HealthKind.CLOCK_WRONG.problem(
-                                "the clock of broker %d %s"
-                                        .formatted(brokerId, differenceOf(leadMs)),
-                                ADVICE));
+                                "the clock of broker " + brokerId + " " + text, ADVICE));
     }
 
-    /**
-     * Returns the clock of the lower median, for deletions and due times. Of two brokers that
-     * disagree, the earlier one counts, because both may be late but never early.
-     */
-    public Clock forDeadlines() {
-        return shiftedBy(() -> deletionLeadMs);
+    /** Returns the clock that decides when a job runs. */
+    public Clock forDueTimes() {
+        return clockOf(() -> leads.isPresent() ? deadlineMs() : retention.nowMs(FIRST_DOUBT));
     }
 
-    /** Returns the clock that moves only as far as it must to lie between the two medians. */
+    /** Returns the clock for the times that are stored. */
     public Clock forAppends() {
-        return shiftedBy(() -> appendLeadMs);
+        return clockOf(this::appendMs);
     }
 
-    private Clock shiftedBy(LongSupplier leadMs) {
+    private Clock clockOf(LongSupplier wallMs) {
         return new Clock() {
             @Override
             public long wallMs() {
-                return system.wallMs() + leadMs.getAsLong();
+                return wallMs.getAsLong();
             }
 
             @Override

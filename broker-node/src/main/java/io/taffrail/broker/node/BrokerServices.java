@@ -190,7 +190,7 @@ final class BrokerServices implements AutoCloseable {
                         setting.threads().workers(),
                         setting.threads().timer(),
                         links.clock().forAppends(),
-                        links.clock().forDeadlines(),
+                        links.clock().forDueTimes(),
                         setting.environment().machine()::newId,
                         facts().largestBatchBytes(),
                         config.limits().queueBytes(),

@@ -179,6 +179,47 @@ final class HoldScenarioTest {
         requireDelayed();
     }
 
+    @ParameterizedTest
+    @CsvSource({"0, 1", "0, 2", "1, 0", "1, 2", "2, 0", "2, 1"})
+    void aReminderStaysDelayedIfTheWrongClockStartsFirstAfterAnOutage(int wrong, int missing) {
+        scheduleForTomorrow();
+        SimBroker broker = fleet.brokers().get(wrong);
+        SimBroker other = fleet.brokers().get(3 - wrong - missing);
+        for (SimBroker each : List.of(fleet.brokers().get(missing), other, broker)) {
+            each.kill();
+            await("it is fenced", () -> fleet.image().broker(each.id()).orElseThrow().fenced());
+        }
+        fleet.controller().kill(); // which forgets all votes
+        fleet.controller().start();
+
+        broker.clock().step(DAY.multipliedBy(3));
+        broker.start();
+        await("it is ready", broker::isReady);
+        world.scheduler().runFor(SOME_PASSES);
+        other.start();
+        await("it is ready", other::isReady);
+        world.scheduler().runFor(SOME_PASSES);
+
+        requireDelayed();
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 1, 2})
+    void theRepairOfAClockThatWasBehindRunsNoReminder(int wrong) {
+        scheduleForTomorrow();
+        fleet.brokers().get(wrong).clock().step(DAY.multipliedBy(-3));
+        await("health names the clock", () -> health().contains("clock of broker " + wrong));
+        requireDelayed();
+        TakeRequest take = TakeRequest.newBuilder().setQueue(QUEUE).setWaitMs(5_000).build();
+        var waiting = queues().take(take);
+        world.scheduler().runFor(SOME_PASSES);
+
+        fleet.brokers().get(wrong).clock().step(DAY.multipliedBy(3));
+
+        await("the wait ends", waiting::isDone);
+        assertThat(call(() -> waiting).getTasksList()).isEmpty();
+    }
+
     private void scheduleForTomorrow() {
         create("mail", Map.of());
         createPausedQueue();
