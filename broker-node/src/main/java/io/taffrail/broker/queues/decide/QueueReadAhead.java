@@ -71,8 +71,13 @@ final class QueueReadAhead {
     /** Offset of the last record that it could not pass then. */
     long stoppedAloneAt = -1;
 
-    /** Time since which the record at the cursor has had an append time in the future. */
-    private OptionalLong futureSinceMs = OptionalLong.empty();
+    /** End of the partition at the last read of the cursor. */
+    long seenEndOffset;
+
+    /** Offset below which all records existed at {@link #existedAtMs}. */
+    private long existedBelow;
+
+    private long existedAtMs;
 
     QueueReadAhead(QueuePartitionState lane, QueueMemory.Account memory) {
         this.lane = lane;
@@ -176,14 +181,16 @@ final class QueueReadAhead {
 
     /**
      * Returns how long the record at the cursor has waited. One from a clock that was ahead counts
-     * from when the first of its kind was seen, so that it does not stop the lane until then (Q9).
+     * from when it was known to exist, so that it does not stop the lane until then (Q9).
      */
     long ageMs(long appendTimeMs, long nowMs) {
         if (appendTimeMs - nowMs <= CLOCK_TOLERANCE_MS) {
-            futureSinceMs = OptionalLong.empty();
             return nowMs - appendTimeMs;
         }
-        futureSinceMs = OptionalLong.of(futureSinceMs.orElse(nowMs));
-        return nowMs - futureSinceMs.getAsLong();
+        if (lane.offset() >= existedBelow || nowMs < existedAtMs) {
+            existedBelow = Math.max(seenEndOffset, lane.offset() + 1);
+            existedAtMs = nowMs;
+        }
+        return nowMs - existedAtMs;
     }
 }

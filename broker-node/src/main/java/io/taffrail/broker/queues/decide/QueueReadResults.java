@@ -88,6 +88,7 @@ final class QueueReadResults {
         // Aborted records may go on, and must not count as a backlog of tasks.
         boolean hasGaps = read.records().size() < read.next().offset() - from.offset();
         supply.knownEndOffset = hasGaps ? 0 : read.endOffset();
+        supply.seenEndOffset = read.endOffset();
         int kept = 0;
         boolean isInReplay = from.offset() < table.endings().replayedBelow(supply.lane.partition);
         for (TaskRecord record : read.records()) {

@@ -285,6 +285,21 @@ class TaskQueueTest {
     }
 
     @Test
+    void laterRecordsFromAClockThatIsAheadWaitToo() {
+        mail = new QueueDriver(settings(false, 3, 5_000, 100), MEMORY_BYTES);
+        Client worker = mail.join(3);
+        for (int earlier = 0; earlier < 3; earlier++) {
+            mail.topic.append(0, mail.now().wallMs() + 86_400_000, 0, Optional.empty(), 1);
+            mail.run();
+            mail.pass(4_999);
+            assertThat(worker.offsets()).hasSize(earlier);
+
+            mail.pass(1);
+            assertThat(worker.offsets()).hasSize(earlier + 1);
+        }
+    }
+
+    @Test
     void aRecordThatIsTooLargeOrMalformedFailsAlone() {
         Client worker = mail.join(1);
         mail.topic.append(0, 0, 0, Optional.empty(), QueueDriver.MAX_BYTES + 1);
