@@ -113,7 +113,7 @@ final class AppendRoute {
                     "the header %s must be milliseconds since 1970, but is '%s'",
                     DueTimeHeader.NAME, due.get());
         }
-        delayMs.map(ms -> Long.toString(System.currentTimeMillis() + ms))
+        delayMs.map(ms -> Long.toString(request.nowMs() + ms))
                 .ifPresent(dueMs -> common.addHeaders(header(DueTimeHeader.NAME, dueMs)));
         return common.build();
     }

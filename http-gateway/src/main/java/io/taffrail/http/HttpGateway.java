@@ -12,6 +12,7 @@ import java.time.Duration;
 import java.util.Optional;
 import java.util.Set;
 import java.util.function.IntConsumer;
+import java.util.function.LongSupplier;
 
 /** Entry of the gateway: checks each request, and hands it to its route. Thread-safe. */
 public final class HttpGateway {
@@ -19,14 +20,17 @@ public final class HttpGateway {
             Set.of(DueTimeHeader.NAME, CallHeaders.CLUSTER_ID);
 
     private final BrowserGuard guard;
+    private final LongSupplier nowMs;
     private final IntConsumer statuses;
 
     /**
      * Creates the gateway.
      *
+     * @param nowMs the cluster's time, from which delays and ages count
      * @param statuses gets the status of each response
      */
-    public HttpGateway(BrowserGuard guard, IntConsumer statuses) {
+    public HttpGateway(BrowserGuard guard, LongSupplier nowMs, IntConsumer statuses) {
+        this.nowMs = nowMs;
         this.guard = guard;
         this.statuses = statuses;
     }
@@ -90,8 +94,8 @@ public final class HttpGateway {
         var _ = exchange.respond(200, Json.object(_ -> {}));
     }
 
-    private static void route(Exchange exchange) {
-        Request request = Request.of(exchange);
+    private void route(Exchange exchange) {
+        Request request = Request.of(exchange, nowMs.getAsLong());
         if (request.route() == Route.APPEND) {
             exchange.onFailure(failure -> exchange.respond(failure, true));
         }

@@ -76,7 +76,8 @@ final class PageRoute {
         Optional<String> to = request.text(TO);
         this.toOffset = to.map(ReadTerms::offset).orElse(OptionalLong.empty());
         this.toTimeMs =
-                to.filter(_ -> toOffset.isEmpty()).map(time -> ReadTerms.timeMs(TO, time, ""));
+                to.filter(_ -> toOffset.isEmpty())
+                        .map(time -> ReadTerms.timeMs(request, TO, time, ""));
     }
 
     void start() {

@@ -139,7 +139,9 @@ record ReadTerms(
         return switch (from) {
             case "earliest" -> start.setAnchor(Anchor.ANCHOR_EARLIEST);
             case "latest" -> start.setAnchor(Anchor.ANCHOR_LATEST);
-            default -> start.setTimestampMs(timeMs(FROM, from, "earliest, latest, a token, "));
+            default ->
+                    start.setTimestampMs(
+                            timeMs(request, FROM, from, "earliest, latest, a token, "));
         };
     }
 
@@ -153,11 +155,11 @@ record ReadTerms(
      *
      * @param others further forms that the parameter takes, for the error
      */
-    static long timeMs(Parameter parameter, String text, String others) {
+    static long timeMs(Request request, Parameter parameter, String text, String others) {
         // A query turns the + of a time zone into a space.
         String typed = text.startsWith("@") ? text.replace(' ', '+') : text;
         try {
-            return TimeText.read(typed, System.currentTimeMillis())
+            return TimeText.read(typed, request.nowMs())
                     .orElseThrow(() ->
                             Request.wrong(
                                     parameter, text, others + "an offset, " + TimeText.FORMS));

@@ -37,25 +37,27 @@ final class Request {
     private final Exchange exchange;
     private final Route route;
     private final List<String> variables;
+    private final long nowMs;
 
     /** Values with one character for each byte, because a key need not be text. */
     private final Map<Parameter, List<String>> query = new EnumMap<>(Parameter.class);
 
-    private Request(Exchange exchange, Route route, List<String> variables) {
+    private Request(Exchange exchange, Route route, List<String> variables, long nowMs) {
         this.exchange = exchange;
         this.route = route;
         this.variables = variables;
+        this.nowMs = nowMs;
     }
 
     /** Finds the route. */
-    static Request of(Exchange exchange) {
+    static Request of(Exchange exchange, long nowMs) {
         String path = exchange.target().split("\\?", 2)[0];
         String[] segments = path.split("/", -1);
         List<String> methods = new ArrayList<>();
         for (Route route : ROUTES) {
             Optional<List<String>> variables = route.match(segments);
             if (variables.isPresent() && route.method().equals(exchange.method())) {
-                return new Request(exchange, route, variables.get());
+                return new Request(exchange, route, variables.get(), nowMs);
             }
             variables.ifPresent(_ -> methods.add(route.method()));
         }
@@ -67,6 +69,11 @@ final class Request {
         exchange.setHeader("allow", String.join(", ", methods));
         throw Mistake.WRONG_METHOD.because(
                 "%s takes %s, and not %s", path, String.join(" or ", methods), exchange.method());
+    }
+
+    /** Returns the cluster's time at its arrival. */
+    long nowMs() {
+        return nowMs;
     }
 
     /** Decodes the query, and refuses parameters that the route does not take. */

@@ -15,6 +15,7 @@ import io.netty.channel.ChannelPromise;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.netty.util.ReferenceCountUtil;
 import io.taffrail.api.StatusTranslator;
+import io.taffrail.api.v1.AppendRequest;
 import io.taffrail.api.v1.AppendResponse;
 import io.taffrail.api.v1.AssignmentChanges;
 import io.taffrail.api.v1.ConsumeRequest;
@@ -54,6 +55,8 @@ class Http1ConnectionTest {
                     .addPartitions(PartitionResult.newBuilder().setRecordCount(1))
                     .build();
 
+    private static final long NOW_MS = 1_800_000_000_000L;
+
     private final FakeApi api = new FakeApi();
     private final EmbeddedChannel socket = new EmbeddedChannel();
     private final List<ChannelPromise> unread = new ArrayList<>();
@@ -80,7 +83,7 @@ class Http1ConnectionTest {
                                 }
                             }
                         });
-        new HttpGateway(new BrowserGuard(Set.of(), Set.of(), false), _ -> {})
+        new HttpGateway(new BrowserGuard(Set.of(), Set.of(), false), () -> NOW_MS, _ -> {})
                 .serveHttp1(
                         socket.pipeline(),
                         new ClientConnection(api, bytes -> heldBytes += bytes, false),
@@ -117,6 +120,17 @@ class Http1ConnectionTest {
     private void pass(long seconds) {
         socket.advanceTimeBy(seconds, TimeUnit.SECONDS);
         socket.runPendingTasks();
+    }
+
+    @Test
+    void aDelayCountsFromTheTimeOfTheCluster() {
+        send("POST /v1/topics/t/records?delay=1h HTTP/1.1\r\nContent-Length: 3\r\n\r\njob");
+        api.last().listener.onReady();
+
+        AppendRequest append = (AppendRequest) api.last().requests.getFirst();
+        assertThat(append.getRecords(0).getHeaders(0).getValue().toStringUtf8())
+                .isEqualTo(Long.toString(NOW_MS + 3_600_000));
+        api.last().answer(STORED);
     }
 
     private void failCall(LogError error) {

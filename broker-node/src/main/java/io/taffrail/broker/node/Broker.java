@@ -104,6 +104,11 @@ public final class Broker implements AutoCloseable {
         return services.definitions();
     }
 
+    /** Returns the time of the cluster, which corrects a wrong system clock (P16). */
+    long nowMs() {
+        return links.clock().forAppends().wallMs();
+    }
+
     /** Returns the metadata that is in effect on this broker. */
     MetadataImage image() {
         return links.cluster().image();

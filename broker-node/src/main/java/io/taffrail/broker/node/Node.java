@@ -278,7 +278,11 @@ public final class Node implements AutoCloseable {
                         config.listen()
                                 .rest()
                                 .filter(_ -> broker.isPresent())
-                                .map(guard -> new HttpGateway(guard, RestMetrics.of(registry))));
+                                .map(guard ->
+                                        new HttpGateway(
+                                                guard,
+                                                broker.orElseThrow()::nowMs,
+                                                RestMetrics.of(registry))));
         return ApiServer.start(
                 port,
                 config.limits().api().withMaxConnections(connections),
