@@ -35,6 +35,14 @@ class InboxCase(unittest.TestCase):
 
 
 class InboxTest(InboxCase):
+    def test_the_end_revokes_nothing_after_a_session_timeout(self):
+        for has_expired, expected in (False, "on_revoked"), (True, "on_lost"):
+            inbox = Inbox(api.ConsumeOpen(membership={"group_id": "g"}), True, [expected])
+            inbox.on_response(api.ConsumeResponse(changes={"assigned": [at(0)]}), [])
+            inbox.free(inbox.next_event()[1])
+            self.assertEqual(expected, inbox.next_event(True, has_expired)[0])
+            self.assertIsNone(inbox.next_event(True, has_expired))
+
     def test_the_rest_of_a_response_that_was_returned_between_two_streams_comes_once(self):
         self.deliver(0, 1, 2)
         self.inbox.take().done = 1

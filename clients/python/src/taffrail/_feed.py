@@ -473,7 +473,7 @@ class Feed:
     def _last_callbacks(self) -> Work[Exception | None]:
         while True:
             with self._lock:
-                event = self._inbox.next_event(is_end=True)
+                event = self._inbox.next_event(True, self.subscription.has_expired())
             if event is None:
                 return None
             try:

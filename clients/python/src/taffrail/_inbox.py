@@ -241,8 +241,13 @@ class Inbox:
         else:
             self._changing.pop(partition, None)
 
-    def next_event(self, is_end: bool = False) -> tuple[Event, list[Partition]] | None:
-        """Returns a callback that is due. Its partitions are busy until `free`."""
+    def next_event(
+        self, is_end: bool = False, has_expired: bool = False
+    ) -> tuple[Event, list[Partition]] | None:
+        """Returns a callback that is due. Its partitions are busy until `free`.
+
+        At the end, the remaining partitions are revoked, or lost if the session has expired.
+        """
         if not self._events or not (self._changing or is_end):
             return None
         free = [each for each in self._changing if is_end or not each.busy]
@@ -250,7 +255,8 @@ class Inbox:
         if due := [each for each in free if each.lost]:
             event = "on_lost"
         elif is_end:
-            event, due = "on_revoked", [each for each in self.partitions.values() if each.announced]
+            event = "on_lost" if has_expired else "on_revoked"
+            due = [each for each in self.partitions.values() if each.announced]
         elif due := [each for each in free if each.revoked]:
             event = "on_revoked"
         else:

@@ -311,6 +311,25 @@ class GroupConsumerTest {
     }
 
     @Test
+    void closeRevokesNothingAfterASessionTimeout() {
+        cluster.createTopic("t", 1);
+        groups.sessionTimeoutMs = 300;
+        GroupConsumer consumer = consumer(manual().withListener(listener));
+        pollUntil("an assignment", () -> !consumer.assignment().isEmpty(), consumer);
+
+        CompletableFuture<Void> closed;
+        synchronized (groups) { // so that the member cannot rejoin
+            Conditions.await("the timeout", () -> consumer.stats().partitions().isEmpty());
+            closed = CompletableFuture.runAsync(consumer::close);
+            Conditions.await("the callback", () -> events.size() > 1);
+            groups.sessionTimeoutMs = 10_000;
+        }
+
+        closed.join();
+        assertThat(events).containsExactly("assigned [t-0]", "lost [t-0]");
+    }
+
+    @Test
     void keepsItsPartitionsWhenStreamsBreak() {
         cluster.createTopic("t", 2);
         GroupConsumer consumer = consumer(GroupConsumerSettings.defaults().withListener(listener));

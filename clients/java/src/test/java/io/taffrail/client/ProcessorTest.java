@@ -379,6 +379,24 @@ class ProcessorTest {
     }
 
     @Test
+    void aPartitionThatIsLostWhileTheLastHandlerRunsIsNotRevoked() throws Exception {
+        store(1, 1);
+        Processor processor = processor(QUICKLY);
+        Future<?> running = start(processor, 1, this::holdPartition1);
+        Conditions.await("the handler", () -> !events.isEmpty());
+        processor.stop();
+        groups.takeAll("~1");
+        Conditions.await("the loss", () -> processor.stats().lostPartitions() == 2);
+
+        released.countDown();
+        running.get();
+
+        assertThat(events)
+                .anyMatch(event -> event.startsWith("lost"))
+                .noneMatch(event -> event.startsWith("revoked"));
+    }
+
+    @Test
     void closeCommitsTheRecordsBeforeAHandlerThatItLeavesBehind() {
         store(1, 6);
         var _ =

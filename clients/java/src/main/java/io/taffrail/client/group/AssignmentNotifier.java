@@ -49,12 +49,23 @@ record AssignmentNotifier(
         }
     }
 
-    /** Gives the application a chance to commit what it still owns before the consumer leaves. */
-    void revokeAll() {
-        Set<PartitionRef> lost = readerAssignment.lose(positions.takeLost());
+    /**
+     * Reports the losses since the last poll, for a consumer that ends.
+     *
+     * @param isInSession false after a session timeout, when all partitions may have other owners
+     */
+    void reportLosses(boolean isInSession) {
+        Set<PartitionRef> lost =
+                isInSession
+                        ? readerAssignment.lose(positions.takeLost())
+                        : readerAssignment.loseAll();
         if (!lost.isEmpty()) {
             listener.onLost(lost);
         }
+    }
+
+    /** Gives the application a chance to commit what it still owns before the consumer leaves. */
+    void revokeAll() {
         Set<PartitionRef> partitions = new LinkedHashSet<>(readerAssignment.assigned());
         if (!partitions.isEmpty()) {
             listener.onRevoked(partitions);

@@ -100,6 +100,11 @@ public final class ProcessorInput {
         return changes.poll();
     }
 
+    /** Queues the losses since the last {@link #take}, for a processor that ends. */
+    public void findLosses() {
+        consumer.reportLosses();
+    }
+
     public void setWanted(PartitionRef partition, boolean isWanted) {
         if (isWanted && wanted.add(partition)) {
             consumer.resume(List.of(partition));

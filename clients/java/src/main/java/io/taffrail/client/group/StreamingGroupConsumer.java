@@ -355,6 +355,15 @@ public final class StreamingGroupConsumer implements GroupConsumer {
         reads.wakeup();
     }
 
+    /** Tells the listener now what {@link #close} would report as lost. No poll may follow. */
+    void reportLosses() {
+        synchronized (polling) {
+            if (!finishing) {
+                listener.reportLosses(membership.mayProcess());
+            }
+        }
+    }
+
     @Override
     public void close() {
         reads.close();
@@ -365,6 +374,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             finishing = true;
             boolean interrupted = Thread.interrupted(); // else the last commit would not be awaited
             try {
+                listener.reportLosses(membership.mayProcess());
                 listener.revokeAll();
             } finally {
                 left = true;

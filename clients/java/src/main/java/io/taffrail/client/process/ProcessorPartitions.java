@@ -157,6 +157,7 @@ final class ProcessorPartitions {
 
     /** Reports the end of all partitions. Leaving the group releases them. */
     void end() {
+        input.findLosses();
         follow();
         revoked.putAll(active);
         if (!lost.isEmpty()) {
