@@ -119,7 +119,7 @@ probes:
 preStopSleepSeconds: 3
 
 # A node hands over its leaderships, waits up to api.stop.grace.ms for calls to end, and closes its logs. It ends itself
-# after 60 s at the latest.
+# after that grace and 50 s more at the latest.
 terminationGracePeriodSeconds: 75
 
 # The chart needs either enforced TLS or this. With it, every program that reaches the pods can read, write and delete all data.

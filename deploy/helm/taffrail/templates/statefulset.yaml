@@ -5,7 +5,9 @@
 {{- fail "this release has the chart taffrail twice, so the Service of each cluster would lead to the pods of both. Install each cluster as a release of its own" }}
 {{- end }}
 {{- $_ := set .Release "taffrailChart" .Template.BasePath }}
-{{- $stopSeconds := add .Values.preStopSleepSeconds (divf (index $config "api.stop.grace.ms" | default 10000 | float64) 1000 | ceil) 5 }}
+{{- $grace := index $config "api.stop.grace.ms" | default 10000 | toString | lower }}
+{{- $unitMs := get (dict "s" 1000 "m" 60000 "min" 60000 "h" 3600000) (regexFind "[a-z]*$" $grace) | default 1 }}
+{{- $stopSeconds := add .Values.preStopSleepSeconds (divf (mulf (regexReplaceAll " ?[a-z]*$" $grace "" | float64) $unitMs) 1000 | ceil) 5 }}
 {{- if gt $stopSeconds (int64 .Values.terminationGracePeriodSeconds) }}
 {{- fail (printf "terminationGracePeriodSeconds is %d, but a node may need %d s to stop: preStopSleepSeconds, api.stop.grace.ms, and 5 s to hand over and close its logs" (int64 .Values.terminationGracePeriodSeconds) $stopSeconds) }}
 {{- end }}

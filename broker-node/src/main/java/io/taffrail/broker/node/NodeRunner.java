@@ -24,7 +24,8 @@ import org.slf4j.LoggerFactory;
 public final class NodeRunner {
     private static final Logger LOG = LoggerFactory.getLogger(NodeRunner.class);
 
-    private static final Duration STOP_AT_MOST = Duration.ofSeconds(60);
+    /** Time that a stop may take besides {@code api.stop.grace.ms}. */
+    private static final Duration STOP_WORK = Duration.ofSeconds(50);
 
     /** Exit code after a clean stop. */
     public static final int EXIT_OK = 0;
@@ -116,7 +117,7 @@ public final class NodeRunner {
                     node.httpAddress());
             started.accept(node);
             int exitCode = ending.join();
-            haltIfItHangs();
+            haltIfItHangs(STOP_WORK.plus(config.limits().api().stopGrace()));
             if (exitCode == EXIT_OK) {
                 node.stop();
             }
@@ -136,14 +137,14 @@ public final class NodeRunner {
      * Ends the process if a part of the node does not stop in time, because other programs may wait
      * for the process to end.
      */
-    private static void haltIfItHangs() {
+    private static void haltIfItHangs(Duration limit) {
         Thread watchdog =
                 new Thread(
                         () -> {
                             try {
                                 // In steps of one second, so that a pause of the process,
                                 // such as a laptop's sleep, counts as one second only.
-                                for (long i = 0; i < STOP_AT_MOST.toSeconds(); i++) {
+                                for (long i = 0; i < limit.toSeconds(); i++) {
                                     TimeUnit.SECONDS.sleep(1);
                                 }
                             } catch (InterruptedException e) {
@@ -151,7 +152,7 @@ public final class NodeRunner {
                             }
                             System.err.println(
                                     "taffrail: the node did not stop within "
-                                            + STOP_AT_MOST.toSeconds()
+                                            + limit.toSeconds()
                                             + " s, so the process ends now; the next start"
                                             + " recovers as after a crash");
                             Runtime.getRuntime().halt(EXIT_FAILED);

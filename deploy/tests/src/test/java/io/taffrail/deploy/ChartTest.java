@@ -448,6 +448,7 @@ final class ChartTest {
                 "terminationGracePeriodSeconds is 20, but a node may need 38 s to stop",
                 "terminationGracePeriodSeconds=20",
                 "config.api\\.stop\\.grace\\.ms=30000");
+        refuses("a node may need 128 s to stop", "config.api\\.stop\\.grace\\.ms=2m");
         Helm.Outcome old = Helm.tryTemplate("--kube-version=1.27.0");
         assertThat(old.output()).contains("chart requires kubeVersion: >=1.28.0-0");
     }
