@@ -183,6 +183,48 @@ func TestHeartbeatsBeforeARefusalDoNotHideAnOutage(t *testing.T) {
 	expectEqual(t, ctx.Err(), context.Canceled)
 }
 
+// losesCoordinator assigns a partition. After the cut, its streams carry only heartbeats.
+type losesCoordinator struct {
+	pb.UnimplementedGroupServiceServer
+	isCut atomic.Bool
+}
+
+func (l *losesCoordinator) Consume(stream pb.GroupService_ConsumeServer) error {
+	isJoined, response := !l.isCut.Load(), &pb.ConsumeResponse{}
+	if isJoined {
+		response.Joined = &pb.Joined{MemberId: "m", SessionTimeoutMs: 1000}
+		response.Changes = &pb.AssignmentChanges{Assigned: []*pb.GroupPosition{{Topic: "t", Grant: 1, Position: &pb.Position{}}}}
+	}
+	for ; stream.Send(response) == nil && !(isJoined && l.isCut.Load()); response = (&pb.ConsumeResponse{}) {
+		time.Sleep(20 * time.Millisecond)
+	}
+	return statusOf("RECONNECT", "UNAVAILABLE", false).Err()
+}
+
+func TestHeartbeatsWithoutAJoinDoNotKeepTheSession(t *testing.T) {
+	listener, server, broker := must(net.Listen("tcp", "127.0.0.1:0")), grpc.NewServer(), &losesCoordinator{}
+	pb.RegisterAdminServiceServer(server, &takenName{})
+	pb.RegisterGroupServiceServer(server, broker)
+	go server.Serve(listener)
+	t.Cleanup(server.Stop)
+	ctx, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+	defer cancel()
+	client := must(Connect(ctx, listener.Addr().String(), WithLogger(nil)))
+	defer client.Close(ctx)
+	defer cancel()
+	consumer := client.NewConsumer([]string{"t"}, "g")
+	go consumer.Process(ctx, ProcessOptions{}, accept)
+
+	for _, owned := range []int{1, 0} {
+		for len(consumer.Assignment()) != owned && ctx.Err() == nil {
+			time.Sleep(10 * time.Millisecond)
+		}
+		broker.isCut.Store(true)
+	}
+
+	expectError(t, ctx.Err(), nil)
+}
+
 func TestCallsThatNeedNoOpenClientWorkAfterClose(t *testing.T) {
 	client := offline(t, WithLogger(nil))
 	must(0, client.Close(t.Context()))

@@ -39,7 +39,7 @@ type subscription struct {
 	cancel    context.CancelFunc // nil before the start
 	endStream context.CancelFunc
 	heard     time.Time     // last response, or start of the present stream
-	answered  time.Time     // last response
+	answered  time.Time     // last response of a stream that had joined
 	silence   time.Duration // the session timeout
 	hasJoined bool
 	watched   bool // the application reads the statistics
@@ -252,8 +252,9 @@ func (s *subscription) consume(ctx context.Context, stub pb.GroupServiceClient, 
 		if joined := response.GetJoined(); joined != nil {
 			s.hasJoined, s.silence = true, time.Duration(joined.GetSessionTimeoutMs())*time.Millisecond
 		}
-		s.heard = time.Now()
-		s.answered = s.heard
+		if s.heard = time.Now(); isJoined {
+			s.answered = s.heard
+		}
 		s.inbox.onResponse(response, records, s.heard)
 		s.changed.notify()
 		s.unlock()

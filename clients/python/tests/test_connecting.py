@@ -56,6 +56,23 @@ class CutOff(groups.GroupServiceServicer):
         refuse(context, "UNAVAILABLE", "LEADER_UNKNOWN")
 
 
+class LosesCoordinator(groups.GroupServiceServicer):
+    """Broker that assigns a partition. After the cut, its streams carry only heartbeats."""
+
+    is_cut = False
+
+    def Consume(self, requests, context):
+        if is_joined := not self.is_cut:
+            yield ConsumeResponse(
+                joined={"member_id": "m", "session_timeout_ms": 1000},
+                changes={"assigned": [{"topic": "t", "grant": 1}]},
+            )
+        while not (is_joined and self.is_cut):
+            yield ConsumeResponse()
+            time.sleep(0.02)
+        refuse(context, "UNAVAILABLE", "RECONNECT")
+
+
 class ConnectingTest(unittest.TestCase):
     def setUp(self) -> None:
         deaf = self.enterContext(socket.socket())
@@ -181,6 +198,25 @@ class ConnectingTest(unittest.TestCase):
             while "the reader" not in str(logs.output) and time.monotonic() < deadline:
                 time.sleep(0.05)
         self.assertRegex("\n".join(logs.output), "reader of t cannot reach .*LEADER_UNKNOWN")
+
+    def test_heartbeats_without_a_join_do_not_keep_the_session(self) -> None:
+        server, broker = grpc.server(self.enterContext(ThreadPoolExecutor(3))), LosesCoordinator()
+        admin.add_AdminServiceServicer_to_server(TakenName(), server)
+        groups.add_GroupServiceServicer_to_server(broker, server)
+        self.address = f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
+        server.start()
+        self.addCleanup(server.stop, None)
+        client, events, deadline = self.connect(), [], time.monotonic() + 30
+        consumer = client.consume(
+            "t", "g", on_revoked=lambda _: events.append("revoked"), on_lost=events.extend
+        )
+        with self.assertLogs("taffrail"):
+            for owned in 1, 0:
+                while len(consumer.assignment()) != owned and time.monotonic() < deadline:
+                    consumer.poll(timeout=0.05)
+                broker.is_cut = True
+            client.close(timeout=0.5)
+        self.assertEqual([("t", 0)], events)
 
     def test_a_topic_counts_as_created_only_after_an_attempt_that_was_sent(self) -> None:
         server = grpc.server(self.enterContext(ThreadPoolExecutor(1)))

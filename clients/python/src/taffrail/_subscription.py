@@ -79,7 +79,8 @@ class Subscription:
         self._thread: threading.Thread | None = None
         self._call: grpc.RpcContext | None = None
         self._opened = self._heard = 0.0
-        self._is_answered = False  # the present stream
+        self._confirmed = 0.0  # last response of a stream that had joined
+        self._is_answered = self._is_joined = False  # the present stream
         self._silence = 10.0  # seconds, until the broker names its session timeout
 
     # Operations
@@ -118,7 +119,7 @@ class Subscription:
         return self._is_answered
 
     def has_expired(self) -> bool:
-        return self.over.is_set() or time.monotonic() - self._heard >= self._silence
+        return self.over.is_set() or time.monotonic() - self._confirmed >= self._silence
 
     def is_healthy(self) -> bool:
         """Ignores the short time without a stream at a routine renewal."""
@@ -345,7 +346,7 @@ class Subscription:
             "for %.0f s no broker has answered, or this process was blocked",
             self.name,
             names,
-            time.monotonic() - self._heard,
+            time.monotonic() - self._confirmed,
         )
         return True
 
@@ -375,7 +376,7 @@ class Subscription:
             if self.over.is_set():
                 return
             self.inbox.connect(requests.put)
-            self._opened, self._is_answered = time.monotonic(), False
+            self._opened, self._is_answered, self._is_joined = time.monotonic(), False, False
             method = GroupServiceStub(channel).Consume
             due = after_outputs(requests, self.outputs, self.on_loss)
             call = self._call = method(due, metadata=self.connection.headers)
@@ -413,8 +414,10 @@ class Subscription:
         with self.lock:
             if response.HasField("joined"):
                 self._silence = response.joined.session_timeout_ms / 1000
-                self.has_joined = True
+                self.has_joined = self._is_joined = True
             self._heard, self._is_answered = time.monotonic(), True
+            if self._is_joined:
+                self._confirmed = self._heard
             self.inbox.tick(self._heard)
             self.inbox.on_response(response, records, records.size, records.stored_size)
             if self.inbox.partitions:

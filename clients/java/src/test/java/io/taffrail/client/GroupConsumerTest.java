@@ -311,22 +311,30 @@ class GroupConsumerTest {
     }
 
     @Test
-    void closeRevokesNothingAfterASessionTimeout() {
-        cluster.createTopic("t", 1);
-        groups.sessionTimeoutMs = 300;
+    void closeAfterASessionTimeoutLosesWhatWasNotHandedOver() {
+        cluster.createTopic("t", 2);
         GroupConsumer consumer = consumer(manual().withListener(listener));
         pollUntil("an assignment", () -> !consumer.assignment().isEmpty(), consumer);
+        GroupConsumer second = consumer(manual());
+        second.poll(SHORT);
+        pollUntil("a revocation", () -> events.contains("revoked [t-1]"), consumer);
+        pollUntil("the handover", () -> second.assignment().contains(P1), second);
+        events.clear();
+        groups.sessionTimeoutMs = 300;
+        groups.breakStreams();
+        Conditions.await("a first timeout", () -> consumer.stats().partitions().isEmpty());
+        Conditions.await("the rejoin", () -> !consumer.stats().partitions().isEmpty());
 
         CompletableFuture<Void> closed;
         synchronized (groups) { // so that the member cannot rejoin
             Conditions.await("the timeout", () -> consumer.stats().partitions().isEmpty());
             closed = CompletableFuture.runAsync(consumer::close);
-            Conditions.await("the callback", () -> events.size() > 1);
+            Conditions.await("the callback", () -> !events.isEmpty());
             groups.sessionTimeoutMs = 10_000;
         }
 
         closed.join();
-        assertThat(events).containsExactly("assigned [t-0]", "lost [t-0]");
+        assertThat(events).containsExactly("lost [t-0]");
     }
 
     @Test

@@ -49,16 +49,9 @@ record AssignmentNotifier(
         }
     }
 
-    /**
-     * Reports the losses since the last poll, for a consumer that ends.
-     *
-     * @param isInSession false after a session timeout, when all partitions may have other owners
-     */
-    void reportLosses(boolean isInSession) {
-        Set<PartitionRef> lost =
-                isInSession
-                        ? readerAssignment.lose(positions.takeLost())
-                        : readerAssignment.loseAll();
+    /** Reports the losses since the last poll, for a consumer that ends. */
+    void reportLosses() {
+        Set<PartitionRef> lost = readerAssignment.lose(positions.takeLostAtEnd());
         if (!lost.isEmpty()) {
             listener.onLost(lost);
         }

@@ -19,7 +19,6 @@ import java.util.Optional;
 import java.util.OptionalInt;
 import java.util.Set;
 import java.util.function.Predicate;
-import java.util.stream.Stream;
 
 /**
  * Tracks the partitions of a group consumer: those that the application was told about, and those
@@ -91,10 +90,6 @@ final class MemberAssignmentState {
             }
         }
         return lost;
-    }
-
-    Set<PartitionRef> loseAll() {
-        return lose(Stream.concat(assigned.values().stream(), revoked.values().stream()).toList());
     }
 
     private Set<PartitionRef> revokeAllBut(Map<PartitionRef, GrantedPosition> owned) {

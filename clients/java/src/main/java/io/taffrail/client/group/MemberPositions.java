@@ -217,8 +217,16 @@ final class MemberPositions {
         return Optional.of(now);
     }
 
-    /** Returns the lost partitions alone, which {@link #takeChange} then leaves out. */
-    synchronized List<GrantedPosition> takeLost() {
+    /** Returns the lost partitions. After a session timeout, all may have other owners (G4). */
+    synchronized List<GrantedPosition> takeLostAtEnd() {
+        if (!state.mayProcess(nowMs())) {
+            lost.addAll(state.owned());
+            lost.addAll(state.revoked());
+        }
+        return takeLost();
+    }
+
+    private List<GrantedPosition> takeLost() {
         List<GrantedPosition> taken = List.copyOf(lost);
         lost.clear();
         return taken;

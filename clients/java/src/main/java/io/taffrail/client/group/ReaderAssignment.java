@@ -79,11 +79,6 @@ final class ReaderAssignment {
         return assignments.lose(grants);
     }
 
-    /** Does the same for all partitions. */
-    synchronized Set<PartitionRef> loseAll() {
-        return assignments.loseAll();
-    }
-
     private static StartFrom start(GrantedPosition position) {
         return new StartFrom.AtOffset(
                 position.position().offset(),

@@ -359,7 +359,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
     void reportLosses() {
         synchronized (polling) {
             if (!finishing) {
-                listener.reportLosses(membership.mayProcess());
+                listener.reportLosses();
             }
         }
     }
@@ -374,7 +374,7 @@ public final class StreamingGroupConsumer implements GroupConsumer {
             finishing = true;
             boolean interrupted = Thread.interrupted(); // else the last commit would not be awaited
             try {
-                listener.reportLosses(membership.mayProcess());
+                listener.reportLosses();
                 listener.revokeAll();
             } finally {
                 left = true;
