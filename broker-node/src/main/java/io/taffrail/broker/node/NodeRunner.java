@@ -117,7 +117,9 @@ public final class NodeRunner {
                     node.httpAddress());
             started.accept(node);
             int exitCode = ending.join();
-            haltIfItHangs(STOP_WORK.plus(config.limits().api().stopGrace()));
+            Duration grace =
+                    exitCode == EXIT_OK ? config.limits().api().stopGrace() : Duration.ZERO;
+            haltIfItHangs(STOP_WORK.plus(grace));
             if (exitCode == EXIT_OK) {
                 node.stop();
             }

@@ -281,7 +281,7 @@ final class ConfigTable {
                     ConfigValueType.millis(Duration.ZERO, Duration.ofHours(1)),
                     "10000",
                     "Maximum time that a stopping node waits for calls to end before it cancels"
-                            + " them.");
+                            + " them. If you raise it, also raise the time after which systemd or the container's runtime kills the node.");
 
     static final ConfigKey<Optional<Integer>> MAX_PRODUCERS =
             new ConfigKey<>(
