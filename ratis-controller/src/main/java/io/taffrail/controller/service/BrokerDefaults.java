@@ -58,7 +58,7 @@ final class BrokerDefaults {
             throw StatusTranslator.toException(
                     LogFailure.of(
                             LogError.INVALID_CONFIG,
-                            "the topics keep their present retention and cleanup policy from now on, but the nodes have different defaults. Give all nodes the values that keep the most, because they apply to existing topics at once, and restart them: "
+                            "the nodes differ in defaults that still apply to all topics. Give all nodes the values that keep the most, and restart them: "
                                     + String.join("; ", differences)));
         }
     }
