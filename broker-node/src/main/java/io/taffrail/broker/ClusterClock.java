@@ -7,7 +7,9 @@ import io.taffrail.logstore.RetentionClock;
 import io.taffrail.model.Clock;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
+import java.util.function.ToLongFunction;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,22 +31,31 @@ public final class ClusterClock {
     private static final Duration FIRST_DOUBT = Duration.ofMinutes(10);
 
     /**
-     * Leads of the corrected clocks over the system clock.
+     * Leads over the system clock: those of the medians, and of the two times that lie between
+     * them.
      *
      * @param courseMs system time minus monotonic time when they were set
      */
-    private record Leads(long deadlineMs, long appendMs, long courseMs) {}
+    private record Leads(long lowerMs, long upperMs, long dueMs, long appendMs, long courseMs) {}
 
     private final Clock system;
+    private final BooleanSupplier allVote;
     private final RetentionClock retention;
     private volatile Optional<Leads> leads = Optional.empty(); // until the first medians
+    private volatile long lastRunMs;
 
-    public ClusterClock(Clock system) {
+    /**
+     * Creates the clock.
+     *
+     * @param allVote false while a broker of an earlier release may prevent medians
+     */
+    public ClusterClock(Clock system, BooleanSupplier allVote) {
         this.system = system;
-        this.retention = new RetentionClock(clockOf(this::deadlineMs));
+        this.allVote = allVote;
+        this.retention = new RetentionClock(clockOf(() -> correctedMs(Leads::lowerMs)));
     }
 
-    /** Returns the clock for deletions: that of {@link #forDueTimes} without its jumps. */
+    /** Returns the clock for deletions: the lower median without its jumps. */
     public RetentionClock retention() {
         return retention;
     }
@@ -54,13 +65,17 @@ public final class ClusterClock {
         return system.wallMs();
     }
 
+    /** Notes when this broker last ran. A clock that shows an earlier time is wrong. */
+    public void lastRanAt(long wallMs) {
+        lastRunMs = wallMs;
+    }
+
     /**
      * Takes the leads of both medians of all brokers' clocks over this one. For one thread.
      *
-     * <p>The medians part when a vote is missing, so each corrected clock keeps its course, and
-     * moves only as far as it must to lie between them. At first there is no course. Then deadlines
-     * take the lower median and appends the upper one, so that jobs and deletions may be late, but
-     * never early.
+     * <p>The medians part when a vote is missing, so the times of jobs and appends keep their
+     * course, and move only as far as they must to lie between them. At first, jobs take the lower
+     * median, and appends the system clock, or the upper median if that clock is evidently behind.
      *
      * @param roundTripMs time since the heartbeat. Its delay has made this clock seem earlier than
      *     it is, so the correction would overshoot, and jobs would run early
@@ -68,16 +83,23 @@ public final class ClusterClock {
     public void follow(long lowerLeadMs, long upperLeadMs, long roundTripMs) {
         long lower = significant(lowerLeadMs) == 0 ? 0 : lowerLeadMs - roundTripMs;
         long upper = significant(upperLeadMs) == 0 ? 0 : upperLeadMs - roundTripMs;
-        long courseMs = courseOf(system.wallMs());
-        Leads before = leads.orElse(new Leads(lower, upper, courseMs));
-        long stepMs = significant(courseMs - before.courseMs);
+        long systemMs = system.wallMs();
+        Leads before = leads.orElse(new Leads(0, 0, lower, 0, courseOf(systemMs)));
+        long stepMs = stepMs(before, systemMs);
+        long due = significant(before.dueMs - stepMs);
+        long append = significant(before.appendMs - stepMs);
+        if (systemMs + append < lastRunMs - TOLERANCE_MS) {
+            append = upper;
+        }
         boolean wasRight = difference().isEmpty();
         leads =
                 Optional.of(
                         new Leads(
-                                Math.clamp(significant(before.deadlineMs - stepMs), lower, upper),
-                                Math.clamp(significant(before.appendMs - stepMs), lower, upper),
-                                courseMs));
+                                lower,
+                                upper,
+                                Math.clamp(due, lower, upper),
+                                Math.clamp(append, lower, upper),
+                                courseOf(systemMs)));
         if (wasRight) {
             difference().ifPresent(text -> LOG.warn("the system clock {}. {}", text, ADVICE));
         }
@@ -96,28 +118,27 @@ public final class ClusterClock {
         return significant(courseOf(systemMs) - known.courseMs);
     }
 
-    private long deadlineMs() {
+    private long correctedMs(ToLongFunction<Leads> leadMs) {
         long systemMs = system.wallMs();
         Leads known = leads.orElse(null);
-        return known == null ? systemMs : systemMs - stepMs(known, systemMs) + known.deadlineMs;
+        return known == null
+                ? systemMs
+                : systemMs - stepMs(known, systemMs) + leadMs.applyAsLong(known);
     }
 
     private long appendMs() {
-        long systemMs = system.wallMs();
-        Leads known = leads.orElse(null);
-        if (known == null) {
-            return systemMs;
-        }
-        long stepMs = stepMs(known, systemMs);
+        long correctedMs = correctedMs(Leads::appendMs);
         // The end of a laptop's sleep is a step ahead, and a late stamp loses nothing.
-        return known.appendMs == 0 && stepMs > 0 ? systemMs : systemMs - stepMs + known.appendMs;
+        return leads.filter(known -> known.appendMs == 0).isPresent()
+                ? Math.max(correctedMs, system.wallMs())
+                : correctedMs;
     }
 
     private Optional<String> difference() {
-        return leads.filter(known -> known.deadlineMs != 0 || known.appendMs != 0)
+        return leads.filter(known -> known.lowerMs != 0 || known.upperMs != 0)
                 .map(known -> {
-                    long leadMs = known.deadlineMs != 0 ? known.deadlineMs : known.appendMs;
-                    boolean isOutvoted = significant(known.appendMs - known.deadlineMs) == 0;
+                    long leadMs = known.lowerMs != 0 ? known.lowerMs : known.upperMs;
+                    boolean isOutvoted = significant(known.upperMs - known.lowerMs) == 0;
                     return "is %d s %s %s"
                             .formatted(
                                     Math.abs(leadMs) / 1000,
@@ -128,7 +149,7 @@ public final class ClusterClock {
                 });
     }
 
-    /** Returns the notice for health while the system clock is overruled. */
+    /** Returns the notice for health while the system clock differs from a median. */
     public Optional<HealthProblem> notice(int brokerId) {
         return difference()
                 .map(text ->
@@ -138,7 +159,10 @@ public final class ClusterClock {
 
     /** Returns the clock that decides when a job runs. */
     public Clock forDueTimes() {
-        return clockOf(() -> leads.isPresent() ? deadlineMs() : retention.nowMs(FIRST_DOUBT));
+        return clockOf(() ->
+                leads.isEmpty() && allVote.getAsBoolean()
+                        ? retention.nowMs(FIRST_DOUBT)
+                        : correctedMs(Leads::dueMs));
     }
 
     /** Returns the clock for the times that are stored. */

@@ -16,7 +16,8 @@ class ClusterClockTest {
     private static final long DAY_MS = Duration.ofDays(1).toMillis();
 
     private final SimulatedClock system = new SimulatedClock();
-    private final ClusterClock clock = new ClusterClock(system);
+    private boolean isFinalized = true;
+    private final ClusterClock clock = new ClusterClock(system, () -> isFinalized);
 
     private List<Long> after(long lowerLeadMs, long upperLeadMs) {
         clock.follow(lowerLeadMs, upperLeadMs, 0);
@@ -57,9 +58,9 @@ class ClusterClockTest {
 
     @ParameterizedTest
     @CsvSource({"-1, 0, ahead of", "0, 1, behind"})
-    void aStartBesideOnlyOneOtherMakesNothingEarly(int lowerDays, int upperDays, String side) {
+    void aStartBesideOnlyOneOtherMakesNoJobEarly(int lowerDays, int upperDays, String side) {
         assertThat(after(lowerDays * DAY_MS, upperDays * DAY_MS))
-                .containsExactly(lowerDays * DAY_MS, upperDays * DAY_MS);
+                .containsExactly(lowerDays * DAY_MS, 0L);
         assertThat(clock.notice(2).orElseThrow().getSummary())
                 .endsWith(
                         "86400 s "
@@ -77,7 +78,25 @@ class ClusterClockTest {
         after(0, 0);
         assertThat(after(-DAY_MS, 0)).containsExactly(0L, 0L);
         assertThat(after(0, DAY_MS)).containsExactly(0L, 0L);
-        assertThat(clock.notice(2)).isEmpty();
+    }
+
+    /** The other one may have been paused, which no clock of its own shows. */
+    @Test
+    void ofTwoBrokersTheEarlierClockDecidesDeletions() {
+        after(0, 0);
+
+        after(-DAY_MS, 0);
+
+        assertThat(clock.retention().nowMs(Duration.ofDays(7))).isEqualTo(system.wallMs() - DAY_MS);
+        assertThat(clock.notice(2)).isPresent();
+    }
+
+    @Test
+    void anUpgradeDoesNotWaitForMedians() {
+        isFinalized = false;
+        clock.retention().resume(new RetentionClock.Memory(system.wallMs() - DAY_MS, List.of()));
+
+        assertThat(leads()).containsExactly(0L, 0L);
     }
 
     @ParameterizedTest

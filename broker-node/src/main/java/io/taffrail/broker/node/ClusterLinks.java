@@ -9,6 +9,7 @@ import io.taffrail.broker.state.metadata.ControllerChannels;
 import io.taffrail.broker.transport.peer.PeerChannels;
 import io.taffrail.broker.transport.stream.ReceiveBuffers;
 import io.taffrail.model.HostPort;
+import io.taffrail.model.cluster.FeatureLevel;
 import java.util.Map;
 import java.util.TreeMap;
 
@@ -53,7 +54,9 @@ record ClusterLinks(
                         setting.clock(),
                         received),
                 received,
-                new ClusterClock(setting.clock()));
+                new ClusterClock(
+                        setting.clock(),
+                        () -> cluster.image().featureLevel() >= FeatureLevel.CLOCK_VOTES));
     }
 
     private static Map<Integer, HostPort> addresses(BrokerContext setting) {

@@ -137,7 +137,7 @@ record ReplicaComponents(
         KeyBudget keys = new KeyBudget(config.limits().maxIdempotencyKeys(), retentionClock::nowMs);
         RetentionClockFile clockFile =
                 new RetentionClockFile(
-                        setting.environment().files(), setting.directory().path(), retentionClock);
+                        setting.environment().files(), setting.directory().path(), links.clock());
         ObjectStore store = store(setting);
         RetentionHoldInquiries holds =
                 new RetentionHoldInquiries(

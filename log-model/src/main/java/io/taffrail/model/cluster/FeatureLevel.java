@@ -123,6 +123,9 @@ public final class FeatureLevel {
     /** Level at which all coordinators say what they hold, and positions store that (H1). */
     public static final int HOLDS = 6;
 
+    /** Level at which all brokers report their clocks (P16). */
+    public static final int CLOCK_VOTES = 6;
+
     /** Level at which new ACLs allow only what they do in Kafka, and a cluster holds more rules. */
     public static final int EXACT_ACLS = 6;
 

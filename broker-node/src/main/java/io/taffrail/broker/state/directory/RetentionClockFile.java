@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.state.directory;
 
+import io.taffrail.broker.ClusterClock;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.logstore.RetentionClock.Memory;
 import io.taffrail.logstore.RetentionClock.PastJump;
@@ -12,6 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,15 +27,17 @@ public final class RetentionClockFile {
 
     private final SmallFile file;
     private final RetentionClock clock;
+    private final LongConsumer onLastRun;
     private volatile boolean resumed;
 
-    public RetentionClockFile(FileSystem files, Path dataDirectory, RetentionClock clock) {
+    public RetentionClockFile(FileSystem files, Path dataDirectory, ClusterClock clock) {
         this.file =
                 new SmallFile(
                         files,
                         dataDirectory.resolve("retention-clock"),
                         "taffrail-retention-clock 1");
-        this.clock = clock;
+        this.clock = clock.retention();
+        this.onLastRun = clock::lastRanAt;
     }
 
     /**
@@ -48,6 +52,7 @@ public final class RetentionClockFile {
         Optional<Memory> stored = read();
         if (stored.isPresent()) {
             clock.resume(stored.get());
+            onLastRun.accept(stored.get().wallMs());
         } else {
             lastAppendMs.get().ifPresent(timeMs -> clock.resume(new Memory(timeMs, List.of())));
             clock.beginToInherit();

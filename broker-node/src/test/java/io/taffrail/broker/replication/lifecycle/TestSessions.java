@@ -59,7 +59,7 @@ final class TestSessions {
                 directory,
                 channels,
                 new ClusterState(executor, OptionalInt::empty),
-                new ClusterClock(Clock.SYSTEM),
+                new ClusterClock(Clock.SYSTEM, () -> true),
                 health,
                 refused,
                 executor,

@@ -3,6 +3,7 @@ package io.taffrail.broker.state.directory;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.taffrail.broker.ClusterClock;
 import io.taffrail.logstore.RetentionClock;
 import io.taffrail.logstore.files.NioFileSystem;
 import io.taffrail.testsupport.SimulatedClock;
@@ -20,12 +21,14 @@ class RetentionClockFileTest {
     private final SimulatedClock system = new SimulatedClock();
     private final long beginMs = system.wallMs();
     @TempDir private Path data;
+    private ClusterClock cluster;
     private RetentionClock clock;
     private RetentionClockFile file;
 
     private void launch() {
-        clock = new RetentionClock(system);
-        file = new RetentionClockFile(new NioFileSystem(), data, clock);
+        cluster = new ClusterClock(system, () -> true);
+        clock = cluster.retention();
+        file = new RetentionClockFile(new NioFileSystem(), data, cluster);
     }
 
     private void start(long lastAppendMs) {
@@ -44,6 +47,17 @@ class RetentionClockFileTest {
         start(system.wallMs());
 
         assertThat(clock.nowMs(WEEK)).isEqualTo(beginMs + Duration.ofDays(1).toMillis());
+    }
+
+    @Test
+    void aClockThatFellBehindTheLastRunStampsNoOldTimeBesideOnlyOneOther() {
+        start(beginMs);
+        system.stepWall(WEEK.negated());
+        start(beginMs);
+
+        cluster.follow(0, WEEK.toMillis(), 0);
+
+        assertThat(cluster.forAppends().wallMs()).isEqualTo(beginMs);
     }
 
     @Test
