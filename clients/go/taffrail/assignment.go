@@ -163,6 +163,8 @@ func (c *Consumer) revokeAll(ctx context.Context) error {
 		markAnnounced(revoked, false)
 		if in.lost, in.ending = nil, true; s.ended || s.isExpired() {
 			lost, revoked = append(lost, revoked...), nil
+			// A later commit would cover work that OnRevoked has not saved.
+			c.closed = c.closed || c.settings.listener.lost != nil || c.settings.listener.revoked != nil
 		}
 	})
 	ctx, cancel := context.WithTimeout(ctx, c.settings.releaseTimeout())

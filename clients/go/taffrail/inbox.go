@@ -108,7 +108,7 @@ type inbox struct {
 	ending    bool // the loop is over, and only leave releases partitions
 	leaving   bool
 	connected bool
-	live      bool                 // the present stream has answered, and is not silent
+	live      bool                 // the present stream has joined, and is not silent
 	requests  []*pb.ConsumeRequest // for the present stream
 }
 
@@ -163,7 +163,7 @@ func (in *inbox) disconnect() {
 }
 
 func (in *inbox) onResponse(response *pb.ConsumeResponse, records delivery, now time.Time) {
-	in.live = true
+	in.live = in.live || response.GetJoined() != nil
 	if id := response.GetJoined().GetMemberId(); id != "" {
 		in.terms.Membership.MemberId = id
 	}

@@ -16,12 +16,26 @@ func at(offset int64) []*pb.GroupPosition {
 	return []*pb.GroupPosition{{Topic: "t", Grant: 1, Position: &pb.Position{Offset: offset}}}
 }
 
+func (in *inbox) rejoin() {
+	in.connect()
+	in.onResponse(&pb.ConsumeResponse{Joined: &pb.Joined{}}, delivery{}, t0)
+}
+
 func assignedInbox() *inbox {
 	in := newInbox(&pb.ConsumeOpen{Membership: &pb.Membership{}}, true, 0)
-	in.connect()
+	in.rejoin()
 	in.change(&pb.AssignmentChanges{Assigned: at(0)})
 	markAnnounced(in.circle, true)
 	return in
+}
+
+func TestAHeartbeatBeforeTheJoinPermitsNoProcessing(t *testing.T) {
+	in := assignedInbox()
+	expectEqual(t, in.live, true)
+	in.disconnect()
+	in.connect()
+	in.onResponse(&pb.ConsumeResponse{}, delivery{}, t0)
+	expectEqual(t, in.live, false)
 }
 
 func (in *inbox) deliver(from, to int64) {
@@ -53,7 +67,7 @@ func TestTheRestOfAResponseThatWasReturnedBetweenTwoStreamsComesOnce(t *testing.
 	in.take(t0, 1000).done.Store(1)
 	in.disconnect()
 	in.settleAll()
-	in.connect()
+	in.rejoin()
 	in.deliver(1, 2)
 	in.deliver(2, 3)
 	in.expectOffsets(t, 1, 2)
@@ -61,10 +75,10 @@ func TestTheRestOfAResponseThatWasReturnedBetweenTwoStreamsComesOnce(t *testing.
 
 func TestAReaderNeedsTheTombstonesSinceItsStartOnEveryStream(t *testing.T) {
 	in := newInbox(&pb.ConsumeOpen{Reader: &pb.TopicReader{Topic: "t"}}, false, 0)
-	in.connect()
+	in.rejoin()
 	expectEqual(t, in.requests[0].GetOpen().GetReader().GetNeedsTombstones(), true)
 	in.change(&pb.AssignmentChanges{Assigned: []*pb.GroupPosition{{Topic: "t", TombstoneHorizon: 7}}})
-	in.connect()
+	in.rejoin()
 	reader := in.requests[0].GetOpen().GetReader()
 	expectEqual(t, reader.GetNeedsTombstones(), true)
 	expectEqual(t, reader.GetPositions()[0].GetTombstoneHorizon(), int64(7))
@@ -85,7 +99,7 @@ func TestAReleaseIsRepeatedUntilItIsStored(t *testing.T) {
 	in.take(t0, 1000).done.Store(1)
 	in.change(&pb.AssignmentChanges{Revoked: at(0)})
 	in.settleAll()
-	in.connect()
+	in.rejoin()
 	if released := in.requests[0].Released; len(released) != 1 || released[0].Position.Offset != 1 {
 		t.Errorf("released %v", released)
 	}

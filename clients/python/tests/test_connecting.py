@@ -13,6 +13,7 @@ from unittest import mock
 
 import grpc
 from google.rpc import code_pb2, error_details_pb2, status_pb2
+from test_vectors import vectors
 
 import taffrail
 import taffrail.aio
@@ -20,6 +21,7 @@ from taffrail.v1 import admin_service_pb2_grpc as admin
 from taffrail.v1 import group_service_pb2_grpc as groups
 from taffrail.v1.admin_service_pb2 import ListTopicsResponse
 from taffrail.v1.group_service_pb2 import ConsumeResponse
+from taffrail.v1.log_service_pb2 import FetchResponse
 
 
 async def coroutine_function(*arguments: object) -> None:
@@ -67,6 +69,9 @@ class LosesCoordinator(groups.GroupServiceServicer):
                 joined={"member_id": "m", "session_timeout_ms": 1000},
                 changes={"assigned": [{"topic": "t", "grant": 1}]},
             )
+            entry = bytes.fromhex(vectors("batches.json")["batches"][0]["entry_hex"])
+            end = {"topic": "t", "grant": 1, "position": {"offset": 1 << 40}}
+            yield ConsumeResponse(next=end, batches=FetchResponse.FromString(entry).batches)
         while not (is_joined and self.is_cut):
             yield ConsumeResponse()
             time.sleep(0.02)
@@ -206,17 +211,20 @@ class ConnectingTest(unittest.TestCase):
         self.address = f"127.0.0.1:{server.add_insecure_port('127.0.0.1:0')}"
         server.start()
         self.addCleanup(server.stop, None)
-        client, events, deadline = self.connect(), [], time.monotonic() + 30
-        consumer = client.consume(
-            "t", "g", on_revoked=lambda _: events.append("revoked"), on_lost=events.extend
+        self.enterContext(mock.patch("taffrail._checksum.verify"))
+        lost, deadline = [], time.monotonic() + 30
+        consumer = self.connect(request_timeout=1).consume(
+            "t", "g", auto_commit=False, on_revoked=self.fail, on_lost=lost.extend
         )
         with self.assertLogs("taffrail"):
-            for owned in 1, 0:
-                while len(consumer.assignment()) != owned and time.monotonic() < deadline:
-                    consumer.poll(timeout=0.05)
+            for _ in consumer:
                 broker.is_cut = True
-            client.close(timeout=0.5)
-        self.assertEqual([("t", 0)], events)
+                while consumer.assignment() and time.monotonic() < deadline:
+                    time.sleep(0.02)
+                self.assertFalse(consumer._feed.subscription.is_live())
+                consumer.stop()
+        self.assertEqual([("t", 0)], lost)
+        self.assertRaisesRegex(Exception, "closed", consumer.commit)
 
     def test_a_topic_counts_as_created_only_after_an_attempt_that_was_sent(self) -> None:
         server = grpc.server(self.enterContext(ThreadPoolExecutor(1)))

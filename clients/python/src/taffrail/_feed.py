@@ -471,9 +471,12 @@ class Feed:
             self.subscription.changed.notify()
 
     def _last_callbacks(self) -> Work[Exception | None]:
+        has_expired = self.subscription.has_expired()
+        if has_expired and self.callbacks:
+            self._is_closed = True  # a later commit would cover work that on_revoked has not saved
         while True:
             with self._lock:
-                event = self._inbox.next_event(True, self.subscription.has_expired())
+                event = self._inbox.next_event(True, has_expired)
             if event is None:
                 return None
             try:

@@ -80,7 +80,7 @@ class Subscription:
         self._call: grpc.RpcContext | None = None
         self._opened = self._heard = 0.0
         self._confirmed = 0.0  # last response of a stream that had joined
-        self._is_answered = self._is_joined = False  # the present stream
+        self._is_joined = False  # the present stream
         self._silence = 10.0  # seconds, until the broker names its session timeout
 
     # Operations
@@ -116,7 +116,7 @@ class Subscription:
         if call and time.monotonic() - max(self._opened, self._heard) >= self._silence:
             call.cancel()  # the partitions may have other owners
             return False
-        return self._is_answered
+        return self._is_joined
 
     def has_expired(self) -> bool:
         return self.over.is_set() or time.monotonic() - self._confirmed >= self._silence
@@ -331,7 +331,7 @@ class Subscription:
     def _disconnect(self, error: TaffrailError) -> None:
         with self.lock:
             self.inbox.disconnect()
-            self._call, self._is_answered = None, False
+            self._call, self._is_joined = None, False
         if error.reason != "RECONNECT":
             self.last_error = str(error)
         self._outage.failed(error)
@@ -356,7 +356,7 @@ class Subscription:
             self._end_search()
             partitions = list(self.inbox.partitions.values())
             if error:
-                self.last_error, self._is_answered = str(error), False
+                self.last_error, self._is_joined = str(error), False
                 if self.inbox.current:
                     self.inbox.current.interrupted = True
                 if self.group:
@@ -376,7 +376,7 @@ class Subscription:
             if self.over.is_set():
                 return
             self.inbox.connect(requests.put)
-            self._opened, self._is_answered, self._is_joined = time.monotonic(), False, False
+            self._opened, self._is_joined = time.monotonic(), False
             method = GroupServiceStub(channel).Consume
             due = after_outputs(requests, self.outputs, self.on_loss)
             call = self._call = method(due, metadata=self.connection.headers)
@@ -415,7 +415,7 @@ class Subscription:
             if response.HasField("joined"):
                 self._silence = response.joined.session_timeout_ms / 1000
                 self.has_joined = self._is_joined = True
-            self._heard, self._is_answered = time.monotonic(), True
+            self._heard = time.monotonic()
             if self._is_joined:
                 self._confirmed = self._heard
             self.inbox.tick(self._heard)
