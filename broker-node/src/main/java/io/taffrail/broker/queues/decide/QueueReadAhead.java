@@ -6,7 +6,6 @@ import io.taffrail.model.LogPosition;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Optional;
-import java.util.OptionalLong;
 
 /**
  * Buffers the records that a queue has read ahead of its cursor in one partition, and tracks that
@@ -26,7 +25,7 @@ final class QueueReadAhead {
     private static final int MAX_READ_FACTOR = 3;
 
     /** Lead of a leader's clock that the brokers do not correct (P16). */
-    private static final long CLOCK_TOLERANCE_MS = 60_000;
+    static final long CLOCK_TOLERANCE_MS = 60_000;
 
     /**
      * Open task whose record was not where it had been.
@@ -34,6 +33,9 @@ final class QueueReadAhead {
      * @param isReplaced whether the offset has another record, or the log ends below it
      */
     record Doubt(long offset, boolean isReplaced) {}
+
+    /** What decides how long a record has waited. */
+    record Stamp(long offset, long appendTimeMs) {}
 
     final QueuePartitionState lane;
     private final QueueMemory.Account memory;
@@ -56,8 +58,8 @@ final class QueueReadAhead {
     /** Pause after the next failure. The first has none, because most come from a new leader. */
     long nextPauseMs;
 
-    /** Append time of the record at the cursor, if that was dropped while it was delayed. */
-    OptionalLong delayedAppendMs = OptionalLong.empty();
+    /** Record at the cursor, if that was dropped while it was delayed. */
+    Optional<Stamp> delayed = Optional.empty();
 
     /**
      * Due time of the record at the cursor, if that was dropped while it had no memory for its
@@ -89,6 +91,10 @@ final class QueueReadAhead {
     /** Returns the record at the cursor, or null if it is not in memory. */
     TaskRecord first() {
         return ahead.peekFirst();
+    }
+
+    Stamp firstStamp() {
+        return new Stamp(first().offset(), first().appendTimeMs());
     }
 
     /** Returns the records in memory, from the cursor on. */
@@ -147,7 +153,7 @@ final class QueueReadAhead {
         ahead.add(record);
         scheduled += record.dueMs() == 0 ? 0 : 1;
         count(record.heapBytes());
-        delayedAppendMs = OptionalLong.empty();
+        delayed = Optional.empty();
         unmarkedDueMs = 0;
     }
 
@@ -170,7 +176,7 @@ final class QueueReadAhead {
         count(-aheadBytes);
         end = lane.cursor().position();
         readOfCursor = Optional.empty();
-        delayedAppendMs = OptionalLong.empty();
+        delayed = Optional.empty();
         unmarkedDueMs = 0;
     }
 
@@ -183,12 +189,13 @@ final class QueueReadAhead {
      * Returns how long the record at the cursor has waited. One from a clock that was ahead counts
      * from when it was known to exist, so that it does not stop the lane until then (Q9).
      */
-    long ageMs(long appendTimeMs, long nowMs) {
+    long ageMs(Stamp record, long nowMs) {
+        long appendTimeMs = record.appendTimeMs;
         if (appendTimeMs - nowMs <= CLOCK_TOLERANCE_MS) {
             return nowMs - appendTimeMs;
         }
-        if (lane.offset() >= existedBelow || nowMs < existedAtMs) {
-            existedBelow = Math.max(seenEndOffset, lane.offset() + 1);
+        if (record.offset >= existedBelow || nowMs < existedAtMs) {
+            existedBelow = Math.max(seenEndOffset, record.offset + 1);
             existedAtMs = nowMs;
         }
         return nowMs - existedAtMs;

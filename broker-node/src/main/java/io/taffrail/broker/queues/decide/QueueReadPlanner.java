@@ -88,8 +88,7 @@ final class QueueReadPlanner {
         return supply.needsMore(feeding.supplies().size())
                 && (supply.unmarkedDueMs <= table.wallMs() || table.hasRoomBesideTasks())
                 && table.hasPlace(supply.lane)
-                && supply.delayedAppendMs.stream()
-                        .noneMatch(timeMs -> feeding.isDelayed(supply, timeMs))
+                && supply.delayed.filter(record -> feeding.isDelayed(supply, record)).isEmpty()
                 && (memory.hasRoomFor(1) || (feeding.isEmpty() && table.readyCount() == 0));
     }
 

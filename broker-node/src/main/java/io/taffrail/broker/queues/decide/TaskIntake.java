@@ -10,7 +10,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.ToLongFunction;
 
@@ -218,13 +217,13 @@ final class TaskIntake {
 
     private boolean isBlocked(QueueReadAhead supply) {
         return !table.hasPlace(supply.lane)
-                || isDelayed(supply, supply.first().appendTimeMs())
+                || isDelayed(supply, supply.firstStamp())
                 || scheduling.isScheduled(supply.lane, supply.first());
     }
 
-    boolean isDelayed(QueueReadAhead supply, long appendTimeMs) {
+    boolean isDelayed(QueueReadAhead supply, QueueReadAhead.Stamp record) {
         long delayMs = supply.lane.delayMs(table.settings());
-        return delayMs > 0 && supply.ageMs(appendTimeMs, table.wallMs()) < delayMs;
+        return delayMs > 0 && supply.ageMs(record, table.wallMs()) < delayMs;
     }
 
     /**
@@ -279,12 +278,12 @@ final class TaskIntake {
     /** Frees the memory of lanes that cannot go on, so that they starve no other. */
     void dropBlocked() {
         for (QueueReadAhead supply : List.copyOf(stocked)) {
-            long appendTimeMs = supply.first().appendTimeMs();
+            QueueReadAhead.Stamp first = supply.firstStamp();
             if (isBlocked(supply)) {
                 long dueMs = unmarkedDueMs(supply);
                 restart(supply);
                 supply.unmarkedDueMs = dueMs;
-                supply.delayedAppendMs = OptionalLong.of(appendTimeMs);
+                supply.delayed = Optional.of(first);
             }
         }
     }

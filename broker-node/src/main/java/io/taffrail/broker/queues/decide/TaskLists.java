@@ -93,7 +93,19 @@ final class TaskLists {
     void limitPause(OpenTask task, long wallMs) {
         if (task.pauseMs > 0 && task.dueMs - wallMs > task.pauseMs) {
             remove(task); // before its time changes its place in the order
+            task.loweredMs += task.dueMs - wallMs - task.pauseMs;
             task.dueMs = wallMs + task.pauseMs;
+            place(task, wallMs);
+        }
+    }
+
+    /** Called when the wall clock has jumped ahead, so that the repair of a clock ends no pause. */
+    void undoLimits(long jumpMs, long wallMs) {
+        for (OpenTask task : sleeping.stream().filter(each -> each.loweredMs > 0).toList()) {
+            long raisedMs = Math.min(task.loweredMs, jumpMs);
+            remove(task);
+            task.dueMs += raisedMs;
+            task.loweredMs -= raisedMs;
             place(task, wallMs);
         }
     }

@@ -91,10 +91,12 @@ final class TaskTable {
 
     /** Moves to a time of the wall clock, and wakes the tasks that are due then (Q9). */
     void at(long nowWallMs) {
-        boolean wasSetBack = nowWallMs < wallMs;
+        long stepMs = nowWallMs - wallMs;
         wallMs = nowWallMs;
-        if (wasSetBack) {
+        if (stepMs < 0) {
             lists.limitPauses(wallMs);
+        } else if (stepMs > QueueReadAhead.CLOCK_TOLERANCE_MS) {
+            lists.undoLimits(stepMs, wallMs);
         }
         lists.wake(wallMs);
     }
@@ -574,6 +576,7 @@ final class TaskTable {
     private void pause(OpenTask task, OptionalLong delayMs) {
         task.pauseMs = delayMs.orElseGet(() -> settings.backoffMs(task.attempts, task.offset));
         task.dueMs = task.pauseMs == 0 ? 0 : wallMs + task.pauseMs;
+        task.loweredMs = 0;
     }
 
     /** Makes a delayed task due now. */

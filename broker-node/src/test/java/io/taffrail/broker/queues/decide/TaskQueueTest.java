@@ -21,7 +21,7 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Short histories of one queue, for the rules Q1 to Q13. */
 class TaskQueueTest {
@@ -300,6 +300,22 @@ class TaskQueueTest {
     }
 
     @Test
+    void suchARecordBehindAGapDoesNotInheritTheWaitOfAnother() {
+        mail = new QueueDriver(settings(false, 3, 5_000, 100), MEMORY_BYTES);
+        Client worker = mail.join(3);
+        mail.topic.append(0, mail.now().wallMs() + 86_400_000, 0, Optional.empty(), 1);
+        mail.topic.appendGap();
+        mail.run();
+        mail.pass(4_900);
+        mail.topic.append(0, mail.now().wallMs() + 86_400_000, 0, Optional.empty(), 1);
+        mail.run();
+
+        mail.pass(4_900);
+
+        assertThat(worker.offsets()).containsExactly(0L);
+    }
+
+    @Test
     void aRecordThatIsTooLargeOrMalformedFailsAlone() {
         Client worker = mail.join(1);
         mail.topic.append(0, 0, 0, Optional.empty(), QueueDriver.MAX_BYTES + 1);
@@ -564,8 +580,8 @@ class TaskQueueTest {
     }
 
     @ParameterizedTest
-    @ValueSource(booleans = {false, true})
-    void aClockThatIsBehindDoesNotLengthenAPause(boolean failsOver) {
+    @CsvSource({"false, false", "true, false", "false, true", "true, true"})
+    void aClockThatIsBehindDoesNotChangeAPause(boolean failsOver, boolean isRepaired) {
         QueueDriver mail = new QueueDriver(QueueDriver.settings(false, 3, 0, 100), 64 << 20);
         Client worker = mail.join(1);
         mail.append(0);
@@ -577,7 +593,9 @@ class TaskQueueTest {
             mail.failOver();
         }
 
-        mail.pass(1_900);
+        mail.pass(500);
+        mail.clockBehindMs = isRepaired ? 0 : mail.clockBehindMs;
+        mail.pass(1_400);
         assertThat(worker.tasks).isEmpty();
         mail.pass(200);
         assertThat(worker.tasks).hasSize(1);
