@@ -7,6 +7,7 @@ import io.taffrail.logstore.RetentionClock;
 import io.taffrail.model.Clock;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongSupplier;
 import java.util.function.ToLongFunction;
@@ -36,7 +37,11 @@ public final class ClusterClock {
      *
      * @param courseMs system time minus monotonic time when they were set
      */
-    private record Leads(long lowerMs, long upperMs, long dueMs, long appendMs, long courseMs) {}
+    private record Leads(long lowerMs, long upperMs, long dueMs, long appendMs, long courseMs) {
+        boolean agree() {
+            return significant(upperMs - lowerMs) == 0;
+        }
+    }
 
     private final Clock system;
     private final BooleanSupplier allVote;
@@ -65,9 +70,26 @@ public final class ClusterClock {
         return system.wallMs();
     }
 
-    /** Notes when this broker last ran. A clock that shows an earlier time is wrong. */
+    /**
+     * Takes the {@link #reachedMs} of the last run. A clock that shows an earlier time is wrong.
+     */
     public void lastRanAt(long wallMs) {
         lastRunMs = wallMs;
+    }
+
+    /** Returns the latest time that this broker has seen. Only a majority lowers it. */
+    public long reachedMs() {
+        return leads.filter(Leads::agree).isPresent()
+                ? appendMs()
+                : Math.max(lastRunMs, appendMs());
+    }
+
+    /** Returns the time of appends, or empty while the brokers have yet to vote on this clock. */
+    public OptionalLong votedMs() {
+        boolean isVoted =
+                leads.map(known -> stepMs(known, system.wallMs()) == 0)
+                        .orElse(!allVote.getAsBoolean());
+        return isVoted ? OptionalLong.of(appendMs()) : OptionalLong.empty();
     }
 
     /**
@@ -138,12 +160,11 @@ public final class ClusterClock {
         return leads.filter(known -> known.lowerMs != 0 || known.upperMs != 0)
                 .map(known -> {
                     long leadMs = known.lowerMs != 0 ? known.lowerMs : known.upperMs;
-                    boolean isOutvoted = significant(known.upperMs - known.lowerMs) == 0;
                     return "is %d s %s %s"
                             .formatted(
                                     Math.abs(leadMs) / 1000,
                                     leadMs > 0 ? "behind" : "ahead of",
-                                    isOutvoted
+                                    known.agree()
                                             ? "those of other brokers"
                                             : "another broker's, and no majority says which is right");
                 });

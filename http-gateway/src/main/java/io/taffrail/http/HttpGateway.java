@@ -10,9 +10,10 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.time.Duration;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.function.IntConsumer;
-import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 
 /** Entry of the gateway: checks each request, and hands it to its route. Thread-safe. */
 public final class HttpGateway {
@@ -20,16 +21,17 @@ public final class HttpGateway {
             Set.of(DueTimeHeader.NAME, CallHeaders.CLUSTER_ID);
 
     private final BrowserGuard guard;
-    private final LongSupplier nowMs;
+    private final Supplier<OptionalLong> nowMs;
     private final IntConsumer statuses;
 
     /**
      * Creates the gateway.
      *
-     * @param nowMs the cluster's time, from which delays and ages count
+     * @param nowMs the cluster's time, from which delays and ages count, or empty while it is not
+     *     known
      * @param statuses gets the status of each response
      */
-    public HttpGateway(BrowserGuard guard, LongSupplier nowMs, IntConsumer statuses) {
+    public HttpGateway(BrowserGuard guard, Supplier<OptionalLong> nowMs, IntConsumer statuses) {
         this.nowMs = nowMs;
         this.guard = guard;
         this.statuses = statuses;
@@ -95,7 +97,7 @@ public final class HttpGateway {
     }
 
     private void route(Exchange exchange) {
-        Request request = Request.of(exchange, nowMs.getAsLong());
+        Request request = Request.of(exchange, nowMs);
         if (request.route() == Route.APPEND) {
             exchange.onFailure(failure -> exchange.respond(failure, true));
         }

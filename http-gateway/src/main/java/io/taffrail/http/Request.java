@@ -15,7 +15,9 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.Set;
+import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
@@ -37,12 +39,13 @@ final class Request {
     private final Exchange exchange;
     private final Route route;
     private final List<String> variables;
-    private final long nowMs;
+    private final Supplier<OptionalLong> nowMs;
 
     /** Values with one character for each byte, because a key need not be text. */
     private final Map<Parameter, List<String>> query = new EnumMap<>(Parameter.class);
 
-    private Request(Exchange exchange, Route route, List<String> variables, long nowMs) {
+    private Request(
+            Exchange exchange, Route route, List<String> variables, Supplier<OptionalLong> nowMs) {
         this.exchange = exchange;
         this.route = route;
         this.variables = variables;
@@ -50,7 +53,7 @@ final class Request {
     }
 
     /** Finds the route. */
-    static Request of(Exchange exchange, long nowMs) {
+    static Request of(Exchange exchange, Supplier<OptionalLong> nowMs) {
         String path = exchange.target().split("\\?", 2)[0];
         String[] segments = path.split("/", -1);
         List<String> methods = new ArrayList<>();
@@ -71,9 +74,12 @@ final class Request {
                 "%s takes %s, and not %s", path, String.join(" or ", methods), exchange.method());
     }
 
-    /** Returns the cluster's time at its arrival. */
+    /** Returns the cluster's time. */
     long nowMs() {
-        return nowMs;
+        return nowMs.get()
+                .orElseThrow(() ->
+                        Mistake.TIME_UNKNOWN.because(
+                                "this broker has not yet compared its clock with the others"));
     }
 
     /** Decodes the query, and refuses parameters that the route does not take. */

@@ -35,6 +35,7 @@ import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.OptionalLong;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
@@ -60,6 +61,7 @@ class Http1ConnectionTest {
     private final FakeApi api = new FakeApi();
     private final EmbeddedChannel socket = new EmbeddedChannel();
     private final List<ChannelPromise> unread = new ArrayList<>();
+    private OptionalLong nowMs = OptionalLong.of(NOW_MS);
     private boolean reads = true;
     private int valueBytes = 20_000;
     private long heldBytes;
@@ -83,7 +85,7 @@ class Http1ConnectionTest {
                                 }
                             }
                         });
-        new HttpGateway(new BrowserGuard(Set.of(), Set.of(), false), () -> NOW_MS, _ -> {})
+        new HttpGateway(new BrowserGuard(Set.of(), Set.of(), false), () -> nowMs, _ -> {})
                 .serveHttp1(
                         socket.pipeline(),
                         new ClientConnection(api, bytes -> heldBytes += bytes, false),
@@ -131,6 +133,16 @@ class Http1ConnectionTest {
         assertThat(append.getRecords(0).getHeaders(0).getValue().toStringUtf8())
                 .isEqualTo(Long.toString(NOW_MS + 3_600_000));
         api.last().answer(STORED);
+    }
+
+    @Test
+    void aDelayIsRefusedWhileThatTimeIsUnknown() {
+        nowMs = OptionalLong.empty();
+
+        send("POST /v1/topics/t/records?delay=1h HTTP/1.1\r\nContent-Length: 3\r\n\r\njob");
+
+        assertThat(received()).startsWith("HTTP/1.1 503").contains("compared its clock");
+        assertThat(api.calls).isEmpty();
     }
 
     private void failCall(LogError error) {

@@ -24,6 +24,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
@@ -104,9 +105,9 @@ public final class Broker implements AutoCloseable {
         return services.definitions();
     }
 
-    /** Returns the time of the cluster, which corrects a wrong system clock (P16). */
-    long nowMs() {
-        return links.clock().forAppends().wallMs();
+    /** Returns the time of the cluster, or empty while it is not known (P16). */
+    OptionalLong nowMs() {
+        return links.clock().votedMs();
     }
 
     /** Returns the metadata that is in effect on this broker. */

@@ -294,6 +294,7 @@ public final class BrokerLifecycle implements ControllerContact, AutoCloseable {
         int mine = ++generation;
         connectedTo = controller;
         unanswered = true;
+        heartbeats.onNewSession();
         stream =
                 ControllerServiceGrpc.newStub(channels.channel(controller))
                         .session(

@@ -17,7 +17,7 @@ import io.taffrail.logstore.RetentionClock;
 final class Heartbeats {
     private final ClusterState cluster;
     private final ClusterClock clock;
-    private long reportedTimeMs; // in the last heartbeat
+    private long reportedTimeMs; // in the last heartbeat of this session, or 0
 
     Heartbeats(ClusterState cluster, ClusterClock clock) {
         this.cluster = cluster;
@@ -50,10 +50,17 @@ final class Heartbeats {
         return heartbeat.build();
     }
 
+    /** The answer to a registration may have medians for a vote from before a step of the clock. */
+    void onNewSession() {
+        reportedTimeMs = 0;
+    }
+
     void followClocks(SessionResponse response) {
         // The medians are relative to the last heartbeat, so they are void after a pause or a step.
         long roundTripMs = Math.abs(clock.systemMs() - reportedTimeMs);
-        if (response.hasClocks() && roundTripMs <= ClusterClock.TOLERANCE_MS / 2) {
+        if (response.hasClocks()
+                && reportedTimeMs != 0
+                && roundTripMs <= ClusterClock.TOLERANCE_MS / 2) {
             clock.follow(
                     response.getClocks().getLowerLeadMs(),
                     response.getClocks().getUpperLeadMs(),

@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.function.LongConsumer;
 import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -25,9 +24,11 @@ import org.slf4j.LoggerFactory;
 public final class RetentionClockFile {
     private static final Logger LOG = LoggerFactory.getLogger(RetentionClockFile.class);
 
+    private record Stored(Memory memory, long reachedMs) {}
+
     private final SmallFile file;
     private final RetentionClock clock;
-    private final LongConsumer onLastRun;
+    private final ClusterClock cluster;
     private volatile boolean resumed;
 
     public RetentionClockFile(FileSystem files, Path dataDirectory, ClusterClock clock) {
@@ -37,7 +38,7 @@ public final class RetentionClockFile {
                         dataDirectory.resolve("retention-clock"),
                         "taffrail-retention-clock 1");
         this.clock = clock.retention();
-        this.onLastRun = clock::lastRanAt;
+        this.cluster = clock;
     }
 
     /**
@@ -49,10 +50,10 @@ public final class RetentionClockFile {
         if (resumed) {
             return;
         }
-        Optional<Memory> stored = read();
+        Optional<Stored> stored = read();
         if (stored.isPresent()) {
-            clock.resume(stored.get());
-            onLastRun.accept(stored.get().wallMs());
+            clock.resume(stored.get().memory);
+            cluster.lastRanAt(stored.get().reachedMs);
         } else {
             lastAppendMs.get().ifPresent(timeMs -> clock.resume(new Memory(timeMs, List.of())));
             clock.beginToInherit();
@@ -67,7 +68,8 @@ public final class RetentionClockFile {
             return;
         }
         Memory memory = clock.memory();
-        List<String> lines = new ArrayList<>(List.of("time " + memory.wallMs()));
+        List<String> lines =
+                new ArrayList<>(List.of("time " + memory.wallMs() + " " + cluster.reachedMs()));
         memory.jumps().forEach(jump -> lines.add("jump " + jump.timeMs() + " " + jump.ageMs()));
         try {
             file.replace(lines);
@@ -76,7 +78,7 @@ public final class RetentionClockFile {
         }
     }
 
-    private Optional<Memory> read() {
+    private Optional<Stored> read() {
         try {
             return file.read().map(RetentionClockFile::parse);
         } catch (IOException e) {
@@ -88,12 +90,13 @@ public final class RetentionClockFile {
         }
     }
 
-    private static Memory parse(List<String> lines) {
+    private static Stored parse(List<String> lines) {
         List<PastJump> jumps = new ArrayList<>();
         for (String line : lines.subList(1, lines.size())) {
             String[] words = line.split(" ", -1);
             jumps.add(new PastJump(Long.parseLong(words[1]), Long.parseLong(words[2])));
         }
-        return new Memory(Long.parseLong(lines.get(0).split(" ", -1)[1]), jumps);
+        String[] times = lines.getFirst().split(" ", -1);
+        return new Stored(new Memory(Long.parseLong(times[1]), jumps), Long.parseLong(times[2]));
     }
 }

@@ -68,7 +68,7 @@ final class ConfigurationPage {
     private static final String TOPICS =
             """
             A topic keeps the defaults of `timestamp`, `cleanup.policy`, `retention.ms`, `retention.bytes`, `delete.retention.ms`, `min.compaction.lag.ms` and `unclean.leader.election.enable` that the
-            active controller had at its creation, so a change of these applies only to new topics.
+            active controller had at its creation, so a change of these applies only to new topics. In a cluster from 1.1, it applies to all topics until `cluster finalize`.
 
             A topic's own setting applies first, then the cluster's default under `topic.`, then the built-in default. Controllers and brokers
             read these defaults, so set the same ones on every node. Values are plain numbers here. Commands and calls that create or alter a topic

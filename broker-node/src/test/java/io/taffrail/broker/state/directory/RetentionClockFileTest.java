@@ -54,6 +54,7 @@ class RetentionClockFileTest {
         start(beginMs);
         system.stepWall(WEEK.negated());
         start(beginMs);
+        start(beginMs);
 
         cluster.follow(0, WEEK.toMillis(), 0);
 
