@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.cluster.longrun;
 
+import java.nio.file.Files;
+import java.util.TreeMap;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.taffrail.cluster.ClusterNode;
@@ -40,6 +42,7 @@ final class Usage {
             String ofNode = " of node " + node.id();
             add("heap" + ofNode, 8 * MIB, NodeFigures.afterCollection(process).heapBytes());
             add("threads" + ofNode, 12, (long) process.metric("jvm_threads_live_threads"));
+            System.err.println("threads" + ofNode + ": " + threadsByName(process.pid()));
             add("open files" + ofNode, 60, (long) process.metric("process_files_open_files"));
             add("disk" + ofNode, 16 * MIB, sum(node.data().toFile(), File::length));
             add("files" + ofNode, 100, sum(node.data().toFile(), file -> isLive(file) ? 0 : 1));
@@ -65,6 +68,20 @@ final class Usage {
         return log.getParentFile().getName().equals("logs")
                 && !log.getName().startsWith("__")
                 && age < segmentLifetime.toMillis();
+    }
+
+    /** Counts threads by their names without numbers, so that a growth names its pool. */
+    private static Map<String, Integer> threadsByName(long pid) {
+        Map<String, Integer> counts = new TreeMap<>();
+        for (File task : new File("/proc/" + pid + "/task").listFiles()) {
+            try {
+                String name = Files.readString(task.toPath().resolve("comm"));
+                counts.merge(name.replaceAll("[\\d\\s#-]", ""), 1, Integer::sum);
+            } catch (IOException e) {
+                // The thread has just ended.
+            }
+        }
+        return counts;
     }
 
     private void add(String name, long noise, long value) {
