@@ -10,9 +10,11 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * System clocks of the brokers, as their heartbeats report them. Each broker learns the medians, so
@@ -27,8 +29,11 @@ final class BrokerClocks {
 
     private final Clock clock;
 
-    /** Lead of each broker's clock over the controller's. A stopped broker keeps its vote. */
+    /** Lead of each broker's clock over the controller's. */
     private final Map<Integer, Long> leadsMs = new HashMap<>();
+
+    /** Brokers whose clocks were last seen wrong. Only the others vote while they are fenced. */
+    private final Set<Integer> outvoted = new HashSet<>();
 
     private final Map<Integer, LeftOutTime> leftOut = new HashMap<>();
 
@@ -44,6 +49,7 @@ final class BrokerClocks {
     /** Forgets the reports of an earlier term. */
     void clear() {
         leftOut.clear();
+        outvoted.clear();
         leadsMs.clear();
     }
 
@@ -75,10 +81,11 @@ final class BrokerClocks {
         List<Long> leads = new ArrayList<>();
         for (BrokerEntry broker : image.brokers()) {
             Long lead = leadsMs.get(broker.brokerId());
-            if (lead != null) {
-                leads.add(lead);
-            } else if (!broker.fenced() || broker.brokerId() == brokerId) {
+            boolean mustVote = !broker.fenced() || broker.brokerId() == brokerId;
+            if (lead == null && mustVote) {
                 return Optional.empty();
+            } else if (lead != null && (mustVote || !outvoted.contains(broker.brokerId()))) {
+                leads.add(lead);
             }
         }
         if (leads.size() == 1 && image.brokers().size() > 2) {
@@ -86,10 +93,17 @@ final class BrokerClocks {
         }
         Collections.sort(leads);
         long own = leadsMs.get(brokerId);
+        long lower = leads.get((leads.size() - 1) / 2) - own;
+        long upper = leads.get(leads.size() / 2) - own;
+        if (lower > TOLERANCE_MS || upper < -TOLERANCE_MS) {
+            outvoted.add(brokerId);
+        } else {
+            outvoted.remove(brokerId);
+        }
         return Optional.of(
                 ClockMedians.newBuilder()
-                        .setLowerLeadMs(leads.get((leads.size() - 1) / 2) - own)
-                        .setUpperLeadMs(leads.get(leads.size() / 2) - own)
+                        .setLowerLeadMs(lower)
+                        .setUpperLeadMs(upper)
                         .setLeftOut(mergedLeftOut(image))
                         .build());
     }

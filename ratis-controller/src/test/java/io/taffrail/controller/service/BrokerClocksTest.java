@@ -73,6 +73,21 @@ class BrokerClocksTest {
     }
 
     @Test
+    void aStoppedBrokerKeepsItsVoteOnlyIfItsClockWasRight() {
+        History history = new History().brokers(0, 1, 2);
+        history.fence(2);
+        image = history.state().image();
+        for (long lastMs : List.of(YEAR_MS, 0L)) {
+            report(0, 0, lastMs);
+            assertThat(mediansFor(2)).contains(List.of(-lastMs, -lastMs));
+
+            report(YEAR_MS, 0);
+
+            assertThat(mediansFor(1)).contains(List.of(0L, lastMs));
+        }
+    }
+
+    @Test
     void reportsFromBeforeAStepOfTheControllerDoNotCount() {
         report(0, 0, 0);
         clock.stepWall(Duration.ofDays(365));
