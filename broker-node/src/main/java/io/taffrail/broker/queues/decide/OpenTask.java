@@ -12,7 +12,7 @@ import java.util.Set;
  */
 final class OpenTask {
     /**
-     * Estimate of its heap: 128 bytes, its grants, and entries in the indexes by offset, key and
+     * Estimate of its heap: 120 bytes, its grants, and entries in the indexes by offset, key and
      * state.
      */
     static final int BYTES = 320;
@@ -32,9 +32,6 @@ final class OpenTask {
     long pauseMs;
     Optional<WorkerIdentity> holder;
     TaskGrant grant;
-
-    /** Time by which {@link TaskLists#limitPause} has lowered {@link #dueMs}. */
-    long loweredMs;
 
     int page;
     TaskRecord record; // null unless it is in memory

@@ -93,21 +93,22 @@ final class TaskLists {
     void limitPause(OpenTask task, long wallMs) {
         if (task.pauseMs > 0 && task.dueMs - wallMs > task.pauseMs) {
             remove(task); // before its time changes its place in the order
-            task.loweredMs += task.dueMs - wallMs - task.pauseMs;
             task.dueMs = wallMs + task.pauseMs;
             place(task, wallMs);
         }
     }
 
-    /** Called when the wall clock has jumped ahead, so that the repair of a clock ends no pause. */
-    void undoLimits(long jumpMs, long wallMs) {
-        for (OpenTask task : sleeping.stream().filter(each -> each.loweredMs > 0).toList()) {
-            long raisedMs = Math.min(task.loweredMs, jumpMs);
+    /**
+     * Keeps a jump ahead, such as the repair of a clock, from ending pauses. Returns their tasks.
+     */
+    List<OpenTask> shiftPauses(long jumpMs, long wallMs) {
+        List<OpenTask> pausing = sleeping.stream().filter(task -> task.pauseMs > 0).toList();
+        for (OpenTask task : pausing) {
             remove(task);
-            task.dueMs += raisedMs;
-            task.loweredMs -= raisedMs;
+            task.dueMs += jumpMs;
             place(task, wallMs);
         }
+        return pausing;
     }
 
     List<OpenTask> withheld() {

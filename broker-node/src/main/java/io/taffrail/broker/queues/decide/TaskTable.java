@@ -96,7 +96,7 @@ final class TaskTable {
         if (stepMs < 0) {
             lists.limitPauses(wallMs);
         } else if (stepMs > QueueReadAhead.CLOCK_TOLERANCE_MS) {
-            lists.undoLimits(stepMs, wallMs);
+            lists.shiftPauses(stepMs, wallMs).forEach(this::markChanged);
         }
         lists.wake(wallMs);
     }
@@ -576,7 +576,6 @@ final class TaskTable {
     private void pause(OpenTask task, OptionalLong delayMs) {
         task.pauseMs = delayMs.orElseGet(() -> settings.backoffMs(task.attempts, task.offset));
         task.dueMs = task.pauseMs == 0 ? 0 : wallMs + task.pauseMs;
-        task.loweredMs = 0;
     }
 
     /** Makes a delayed task due now. */

@@ -579,6 +579,23 @@ class TaskQueueTest {
         assertThat(figures().obstacle()).isEmpty();
     }
 
+    @Test
+    void theRepairOfAClockEndsNoPauseThatBeganMeanwhile() {
+        mail.clockBehindMs = 600_000;
+        Client worker = mail.join(1);
+        mail.append(0);
+        worker.settle(new TaskAttemptOutcome.Retry("busy", OptionalLong.of(2_000)));
+
+        mail.clockBehindMs = 0;
+        mail.pass(500);
+        mail.failOver();
+
+        mail.pass(1_300);
+        assertThat(worker.tasks).isEmpty();
+        mail.pass(400);
+        assertThat(worker.tasks).hasSize(1);
+    }
+
     @ParameterizedTest
     @CsvSource({"false, false", "true, false", "false, true", "true, true"})
     void aClockThatIsBehindDoesNotChangeAPause(boolean failsOver, boolean isRepaired) {
@@ -597,7 +614,7 @@ class TaskQueueTest {
         mail.clockBehindMs = isRepaired ? 0 : mail.clockBehindMs;
         mail.pass(1_400);
         assertThat(worker.tasks).isEmpty();
-        mail.pass(200);
+        mail.pass(isRepaired ? 300 : 200); // each step of the clock hides a tick
         assertThat(worker.tasks).hasSize(1);
     }
 }
