@@ -26,7 +26,7 @@ public final class ClusterClock {
     public static final long TOLERANCE_MS = Duration.ofMinutes(1).toMillis();
 
     private static final String ADVICE =
-            "Correct the wrong clock. Until then, retention and jobs go by the time of most brokers, but this one checks tokens and certificates by its own";
+            "Correct the wrong clock. Until then, retention and jobs go by the time of most brokers, and may be late if there is no majority. This broker checks tokens and certificates by its own clock";
 
     /** Time after a start for which due times leave out the downtime, unless medians arrive. */
     private static final Duration FIRST_DOUBT = Duration.ofMinutes(10);
@@ -84,10 +84,13 @@ public final class ClusterClock {
                 : Math.max(lastRunMs, appendMs());
     }
 
-    /** Returns the time of appends, or empty while the brokers have yet to vote on this clock. */
+    /**
+     * Returns the time of appends, or empty unless a majority has voted since the last step of this
+     * clock.
+     */
     public OptionalLong votedMs() {
         boolean isVoted =
-                leads.map(known -> stepMs(known, system.wallMs()) == 0)
+                leads.map(known -> known.agree() && stepMs(known, system.wallMs()) == 0)
                         .orElse(!allVote.getAsBoolean());
         return isVoted ? OptionalLong.of(appendMs()) : OptionalLong.empty();
     }

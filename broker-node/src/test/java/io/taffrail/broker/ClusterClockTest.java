@@ -119,6 +119,8 @@ class ClusterClockTest {
         assertThat(leads()).containsExactly(-DAY_MS, 0L);
         assertThat(clock.votedMs()).isEmpty();
         assertThat(after(-DAY_MS, 0)).containsExactly(-DAY_MS, -DAY_MS);
+        assertThat(clock.votedMs()).isEmpty();
+        after(-DAY_MS, -DAY_MS);
         assertThat(clock.votedMs()).hasValue(system.wallMs() - DAY_MS);
         assertThat(after(0, 0)).containsExactly(0L, 0L);
     }

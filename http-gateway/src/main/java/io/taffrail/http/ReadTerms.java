@@ -14,6 +14,7 @@ import io.taffrail.api.v1.Position;
 import io.taffrail.api.v1.StartPosition;
 import io.taffrail.api.v1.TopicReader;
 import io.taffrail.model.LogError;
+import io.taffrail.model.config.Quantity;
 import io.taffrail.model.config.TimeText;
 import java.util.List;
 import java.util.Optional;
@@ -159,7 +160,7 @@ record ReadTerms(
         // A query turns the + of a time zone into a space.
         String typed = text.startsWith("@") ? text.replace(' ', '+') : text;
         try {
-            return TimeText.read(typed, request.nowMs())
+            return TimeText.read(typed, Quantity.hasUnit(typed) ? request.nowMs() : 0)
                     .orElseThrow(() ->
                             Request.wrong(
                                     parameter, text, others + "an offset, " + TimeText.FORMS));

@@ -79,7 +79,7 @@ final class Request {
         return nowMs.get()
                 .orElseThrow(() ->
                         Mistake.TIME_UNKNOWN.because(
-                                "this broker has not yet compared its clock with the others"));
+                                "no majority of the brokers agrees on the time yet. If this lasts, see 'taffrail cluster health'"));
     }
 
     /** Decodes the query, and refuses parameters that the route does not take. */

@@ -141,7 +141,7 @@ class Http1ConnectionTest {
 
         send("POST /v1/topics/t/records?delay=1h HTTP/1.1\r\nContent-Length: 3\r\n\r\njob");
 
-        assertThat(received()).startsWith("HTTP/1.1 503").contains("compared its clock");
+        assertThat(received()).startsWith("HTTP/1.1 503").contains("TIME_UNKNOWN");
         assertThat(api.calls).isEmpty();
     }
 
