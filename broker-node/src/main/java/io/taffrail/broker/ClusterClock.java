@@ -31,22 +31,10 @@ public final class ClusterClock {
     /** Time after a start for which due times leave out the downtime, unless medians arrive. */
     private static final Duration FIRST_DOUBT = Duration.ofMinutes(10);
 
-    /**
-     * Leads over the system clock: those of the medians, and of the two times that lie between
-     * them.
-     *
-     * @param courseMs system time minus monotonic time when they were set
-     */
-    private record Leads(long lowerMs, long upperMs, long dueMs, long appendMs, long courseMs) {
-        boolean agree() {
-            return significant(upperMs - lowerMs) == 0;
-        }
-    }
-
     private final Clock system;
     private final BooleanSupplier allVote;
     private final RetentionClock retention;
-    private volatile Optional<Leads> leads = Optional.empty(); // until the first medians
+    private volatile Optional<ClockLeads> leads = Optional.empty(); // until the first medians
     private volatile long lastRunMs;
 
     /**
@@ -57,7 +45,7 @@ public final class ClusterClock {
     public ClusterClock(Clock system, BooleanSupplier allVote) {
         this.system = system;
         this.allVote = allVote;
-        this.retention = new RetentionClock(clockOf(() -> correctedMs(Leads::lowerMs)));
+        this.retention = new RetentionClock(clockOf(() -> correctedMs(ClockLeads::lowerMs)));
     }
 
     /** Returns the clock for deletions: the lower median without its jumps. */
@@ -79,7 +67,7 @@ public final class ClusterClock {
 
     /** Returns the latest time that this broker has seen. Only a majority lowers it. */
     public long reachedMs() {
-        return leads.filter(Leads::agree).isPresent()
+        return leads.filter(ClockLeads::hasMajority).isPresent()
                 ? appendMs()
                 : Math.max(lastRunMs, appendMs());
     }
@@ -90,92 +78,47 @@ public final class ClusterClock {
      */
     public OptionalLong votedMs() {
         boolean isVoted =
-                leads.map(known -> known.agree() && stepMs(known, system.wallMs()) == 0)
+                leads.map(known ->
+                                known.hasMajority() && known.stepMs(courseOf(system.wallMs())) == 0)
                         .orElse(!allVote.getAsBoolean());
         return isVoted ? OptionalLong.of(appendMs()) : OptionalLong.empty();
     }
 
-    /**
-     * Takes the leads of both medians of all brokers' clocks over this one. For one thread.
-     *
-     * <p>The medians part when a vote is missing, so the times of jobs and appends keep their
-     * course, and move only as far as they must to lie between them. At first, jobs take the lower
-     * median, and appends the system clock, or the upper median if that clock is evidently behind.
-     *
-     * @param roundTripMs time since the heartbeat. Its delay has made this clock seem earlier than
-     *     it is, so the correction would overshoot, and jobs would run early
-     */
+    /** Takes the answer to a heartbeat, as {@link ClockLeads#of} describes. For one thread. */
     public void follow(long lowerLeadMs, long upperLeadMs, long roundTripMs) {
-        long lower = significant(lowerLeadMs) == 0 ? 0 : lowerLeadMs - roundTripMs;
-        long upper = significant(upperLeadMs) == 0 ? 0 : upperLeadMs - roundTripMs;
         long systemMs = system.wallMs();
-        Leads before = leads.orElse(new Leads(0, 0, lower, 0, courseOf(systemMs)));
-        long stepMs = stepMs(before, systemMs);
-        long due = significant(before.dueMs - stepMs);
-        long append = significant(before.appendMs - stepMs);
-        if (systemMs + append < lastRunMs - TOLERANCE_MS) {
-            append = upper;
+        ClockLeads voted = ClockLeads.of(lowerLeadMs, upperLeadMs, roundTripMs, courseOf(systemMs));
+        ClockLeads next =
+                leads.map(voted::continuing).orElse(voted).withAppendsFrom(lastRunMs - systemMs);
+        if (leads.flatMap(ClockLeads::difference).isEmpty()) {
+            next.difference().ifPresent(text -> LOG.warn("the system clock {}. {}", text, ADVICE));
         }
-        boolean wasRight = difference().isEmpty();
-        leads =
-                Optional.of(
-                        new Leads(
-                                lower,
-                                upper,
-                                Math.clamp(due, lower, upper),
-                                Math.clamp(append, lower, upper),
-                                courseOf(systemMs)));
-        if (wasRight) {
-            difference().ifPresent(text -> LOG.warn("the system clock {}. {}", text, ADVICE));
-        }
-    }
-
-    private static long significant(long differenceMs) {
-        return Math.abs(differenceMs) > TOLERANCE_MS ? differenceMs : 0;
+        leads = Optional.of(next);
     }
 
     private long courseOf(long systemMs) {
         return systemMs - system.nanoTime() / 1_000_000;
     }
 
-    /** Returns the size of a step of the system clock that the brokers have not yet voted on. */
-    private long stepMs(Leads known, long systemMs) {
-        return significant(courseOf(systemMs) - known.courseMs);
-    }
-
-    private long correctedMs(ToLongFunction<Leads> leadMs) {
+    private long correctedMs(ToLongFunction<ClockLeads> leadMs) {
         long systemMs = system.wallMs();
-        Leads known = leads.orElse(null);
+        ClockLeads known = leads.orElse(null);
         return known == null
                 ? systemMs
-                : systemMs - stepMs(known, systemMs) + leadMs.applyAsLong(known);
+                : systemMs - known.stepMs(courseOf(systemMs)) + leadMs.applyAsLong(known);
     }
 
     private long appendMs() {
-        long correctedMs = correctedMs(Leads::appendMs);
+        long correctedMs = correctedMs(ClockLeads::appendMs);
         // The end of a laptop's sleep is a step ahead, and a late stamp loses nothing.
-        return leads.filter(known -> known.appendMs == 0).isPresent()
+        return leads.filter(known -> known.appendMs() == 0).isPresent()
                 ? Math.max(correctedMs, system.wallMs())
                 : correctedMs;
     }
 
-    private Optional<String> difference() {
-        return leads.filter(known -> known.lowerMs != 0 || known.upperMs != 0)
-                .map(known -> {
-                    long leadMs = known.lowerMs != 0 ? known.lowerMs : known.upperMs;
-                    return "is %d s %s %s"
-                            .formatted(
-                                    Math.abs(leadMs) / 1000,
-                                    leadMs > 0 ? "behind" : "ahead of",
-                                    known.agree()
-                                            ? "those of other brokers"
-                                            : "another broker's, and no majority says which is right");
-                });
-    }
-
     /** Returns the notice for health while the system clock differs from a median. */
     public Optional<HealthProblem> notice(int brokerId) {
-        return difference()
+        return leads.flatMap(ClockLeads::difference)
                 .map(text ->
                         HealthKind.CLOCK_WRONG.problem(
                                 "the clock of broker " + brokerId + " " + text, ADVICE));
@@ -186,7 +129,7 @@ public final class ClusterClock {
         return clockOf(() ->
                 leads.isEmpty() && allVote.getAsBoolean()
                         ? retention.nowMs(FIRST_DOUBT)
-                        : correctedMs(Leads::dueMs));
+                        : correctedMs(ClockLeads::dueMs));
     }
 
     /** Returns the clock for the times that are stored. */
