@@ -184,6 +184,7 @@ final class ModelPartition {
                 follower.truncate(
                         Collections.min(
                                 epochStarts.subList(follower.epoch() + 1, epochStarts.size())));
+                follower.leaveOpenTransactions();
                 follower.enter(leader.epoch());
             }
             follower.copyFrom(leader.replica().log());

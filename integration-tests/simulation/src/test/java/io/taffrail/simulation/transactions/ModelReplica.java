@@ -141,6 +141,17 @@ final class ModelReplica {
         kept.ifPresent(before -> alter(after -> before));
     }
 
+    /** Lets an unfinished copy need no marker that a new leader may have removed (P22). */
+    void leaveOpenTransactions() {
+        while (log.logEndOffset() < log.tombstoneHorizon() && log.hasOpenTransactions()) {
+            long offset = log.openTransactions().getFirst().firstOffset();
+            change(
+                    offset < Math.max(log.logStartOffset(), log.compactedEndOffset())
+                            ? log::limitTombstoneHorizon
+                            : () -> log.truncateTo(offset, TruncationReason.OUT_OF_ISR_AND_ELR));
+        }
+    }
+
     /** Copies one or more entries, and learns the leader's high watermark and log start. */
     void copyFrom(PartitionLog leader) {
         change(() -> {

@@ -62,6 +62,11 @@ final class TransactionHistoryTest {
     }
 
     @Test
+    void aCopyChangesItsLeaderInsideACompactedTransaction() {
+        holds(244_271_262_000_000_059L, ModelOdds.EARLY_COMMITS);
+    }
+
+    @Test
     @Tag("seeds")
     void aMarkerCommitsNoBatchOfAnotherAttempt() {
         new ModelCluster(1, ModelOdds.SCRIPTED, TransactionBug.NONE).run(OvertakenMarker::play);
