@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker;
 
+import io.taffrail.model.ClockTolerance;
 import java.util.Optional;
 
 /**
@@ -75,6 +76,6 @@ record ClockLeads(long lowerMs, long upperMs, long dueMs, long appendMs, long co
     }
 
     private static long significant(long differenceMs) {
-        return Math.abs(differenceMs) > ClusterClock.TOLERANCE_MS ? differenceMs : 0;
+        return Math.abs(differenceMs) > ClockTolerance.MS ? differenceMs : 0;
     }
 }

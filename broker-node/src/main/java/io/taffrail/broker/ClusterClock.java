@@ -22,9 +22,6 @@ import org.slf4j.LoggerFactory;
 public final class ClusterClock {
     private static final Logger LOG = LoggerFactory.getLogger(ClusterClock.class);
 
-    /** Difference up to which the system clock counts as right. */
-    public static final long TOLERANCE_MS = Duration.ofMinutes(1).toMillis();
-
     private static final String ADVICE =
             "Correct the wrong clock. Until then, retention and jobs go by the time of most brokers, and may be late if there is no majority. This broker checks tokens and certificates by its own clock";
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 package io.taffrail.broker.queues.decide;
 
+import io.taffrail.model.ClockTolerance;
 import io.taffrail.model.LogFailure;
 import io.taffrail.model.LogPosition;
 import java.util.ArrayDeque;
@@ -23,9 +24,6 @@ final class QueueReadAhead {
 
     /** Limit for {@link QueueRead#sizeFactor}, with which a response stays below 4 MiB. */
     private static final int MAX_READ_FACTOR = 3;
-
-    /** Lead of a leader's clock that the brokers do not correct (P16). */
-    static final long CLOCK_TOLERANCE_MS = 60_000;
 
     /**
      * Open task whose record was not where it had been.
@@ -190,9 +188,8 @@ final class QueueReadAhead {
      * from when it was known to exist, so that it does not stop the lane until then (Q9).
      */
     long ageMs(Stamp record, long nowMs) {
-        long appendTimeMs = record.appendTimeMs;
-        if (appendTimeMs - nowMs <= CLOCK_TOLERANCE_MS) {
-            return nowMs - appendTimeMs;
+        if (record.appendTimeMs - nowMs <= ClockTolerance.MS) {
+            return nowMs - record.appendTimeMs;
         }
         if (record.offset >= existedBelow || nowMs < existedAtMs) {
             existedBelow = Math.max(seenEndOffset, record.offset + 1);

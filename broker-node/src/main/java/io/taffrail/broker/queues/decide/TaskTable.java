@@ -4,6 +4,7 @@ package io.taffrail.broker.queues.decide;
 import io.taffrail.broker.coordinator.state.PartitionId;
 import io.taffrail.broker.queues.decide.QueueRecord.Seen;
 import io.taffrail.broker.queues.decide.StoredTask.State;
+import io.taffrail.model.ClockTolerance;
 import io.taffrail.model.LogPosition;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -95,7 +96,7 @@ final class TaskTable {
         wallMs = nowWallMs;
         if (stepMs < 0) {
             lists.limitPauses(wallMs);
-        } else if (stepMs > QueueReadAhead.CLOCK_TOLERANCE_MS) {
+        } else if (stepMs > ClockTolerance.MS) {
             lists.shiftPauses(stepMs, wallMs).forEach(this::markChanged);
         }
         lists.wake(wallMs);

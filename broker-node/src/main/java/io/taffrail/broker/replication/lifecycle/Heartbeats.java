@@ -9,6 +9,7 @@ import io.taffrail.api.internal.v1.SessionResponse;
 import io.taffrail.broker.ClusterClock;
 import io.taffrail.broker.state.metadata.ClusterState;
 import io.taffrail.logstore.RetentionClock;
+import io.taffrail.model.ClockTolerance;
 
 /**
  * Builds this broker's heartbeats, and passes the clocks in their answers to its {@link
@@ -56,11 +57,10 @@ final class Heartbeats {
     }
 
     void followClocks(SessionResponse response) {
-        // The medians are relative to the last heartbeat, so they are void after a pause or a step.
+        // The medians are relative to the last heartbeat, so they are void after a pause or a step,
+        // and before the first one.
         long roundTripMs = Math.abs(clock.systemMs() - reportedTimeMs);
-        if (response.hasClocks()
-                && reportedTimeMs != 0
-                && roundTripMs <= ClusterClock.TOLERANCE_MS / 2) {
+        if (response.hasClocks() && roundTripMs <= ClockTolerance.MS / 2) {
             clock.follow(
                     response.getClocks().getLowerLeadMs(),
                     response.getClocks().getUpperLeadMs(),
